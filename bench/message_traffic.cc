@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <future>
 #include <random>
 #include <set>
 
@@ -21,6 +22,8 @@ namespace {
 
 constexpr std::chrono::seconds kNewsWait{1};
 constexpr std::chrono::seconds kLastArrival{60};
+constexpr size_t kCreatorsMax = 32;
+constexpr size_t kUsersPerCreatorMin = 100;
 constexpr core::SyncLimits kPage{.items_max = 5000, .bytes_max = 4 << 20};
 
 }  // namespace
@@ -57,14 +60,24 @@ Result<std::unique_ptr<Client>> ConnectTo(const core::ClusterConfig& config,
   return Client::Connect(std::move(options));
 }
 
-Result<std::vector<Uin>> CreateUsers(Client& client, const std::string& prefix,
+Result<std::vector<Uin>> CreateUsers(const core::ClusterConfig& config, const std::string& prefix,
                                      const std::string& home, size_t count) {
-  std::vector<Uin> users;
-  for (size_t i = 0; i < count; ++i) {
-    ASSIGN_OR_RETURN(const auto user, client.Create(core::AccountKind::kUser,
-                                                    fmt::format("{}-{}", prefix, i), home));
-    users.push_back(user.uin);
+  std::vector<Uin> users(count);
+  const size_t clients = std::min(count / kUsersPerCreatorMin + 1, kCreatorsMax);
+  const auto create = [&](size_t first) -> Status {
+    ASSIGN_OR_RETURN(const auto client, ConnectTo(config, home));
+    for (size_t i = first; i < count; i += clients) {
+      ASSIGN_OR_RETURN(const auto user, client->Create(core::AccountKind::kUser,
+                                                       fmt::format("{}-{}", prefix, i), home));
+      users[i] = user.uin;
+    }
+    return {};
+  };
+  std::vector<std::future<Status>> creators;
+  for (size_t i = 0; i < clients; ++i) {
+    creators.push_back(std::async(std::launch::async, create, i));
   }
+  for (auto& creator : creators) RETURN_IF_ERROR(creator.get());
   return users;
 }
 

@@ -47,8 +47,10 @@ struct BodyStamp {
 
 core::Result<std::unique_ptr<router::Client>> ConnectTo(const core::ClusterConfig& config,
                                                         const std::string& region);
-core::Result<std::vector<core::Uin>> CreateUsers(router::Client& client, const std::string& prefix,
-                                                 const std::string& home, size_t count);
+// Named PREFIX-0, PREFIX-1 ..., in that order. By several clients at once: each takes three commits.
+core::Result<std::vector<core::Uin>> CreateUsers(const core::ClusterConfig& config,
+                                                 const std::string& prefix, const std::string& home,
+                                                 size_t count);
 
 // Receiver: syncs one user, on a thread of its own, until it has all that the senders say was sent
 // to it.

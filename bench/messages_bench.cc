@@ -114,8 +114,9 @@ Result<Uin> MakeGroup(Client& client, const std::string& name, const std::string
 
 // Puts `items` into inboxes of `region`, by messages to a group. Answers how many a second.
 Result<double> Fill(Client& client, const MessagesBenchOptions& options, uint64_t run) {
-  ASSIGN_OR_RETURN(const auto members, CreateUsers(client, fmt::format("bench-{:x}-fill", run),
-                                                   options.to, kFillMembers));
+  ASSIGN_OR_RETURN(
+      const auto members,
+      CreateUsers(options.config, fmt::format("bench-{:x}-fill", run), options.to, kFillMembers));
   ASSIGN_OR_RETURN(const Uin group,
                    MakeGroup(client, fmt::format("bench-{:x}-filled", run), options.to, members));
   const int64_t started_ns = NowNs();
@@ -157,17 +158,18 @@ Result<MessagesBenchResult> RunMessagesBench(const MessagesBenchOptions& options
   if (options.stored > 0) {
     ASSIGN_OR_RETURN(result.stored_per_s, Fill(*client, options, run));
   }
-  ASSIGN_OR_RETURN(auto senders, CreateUsers(*client, fmt::format("bench-{:x}-from", run),
+  ASSIGN_OR_RETURN(auto senders, CreateUsers(options.config, fmt::format("bench-{:x}-from", run),
                                              options.from, options.senders));
-  ASSIGN_OR_RETURN(const auto users, CreateUsers(*client, fmt::format("bench-{:x}-to", run),
+  ASSIGN_OR_RETURN(const auto users, CreateUsers(options.config, fmt::format("bench-{:x}-to", run),
                                                  options.to, options.receivers));
   std::vector<Uin> targets = users;
   if (options.group > 0) {
     std::vector<Uin> members = users;
     members.insert(members.end(), senders.begin(), senders.end());
     const size_t more = options.group - std::min(options.group, members.size());
-    ASSIGN_OR_RETURN(const auto others,
-                     CreateUsers(*client, fmt::format("bench-{:x}-in", run), options.to, more));
+    ASSIGN_OR_RETURN(
+        const auto others,
+        CreateUsers(options.config, fmt::format("bench-{:x}-in", run), options.to, more));
     members.insert(members.end(), others.begin(), others.end());
     ASSIGN_OR_RETURN(const Uin group,
                      MakeGroup(*client, fmt::format("bench-{:x}-group", run), options.to, members));

@@ -141,9 +141,9 @@ Result<MigrationsBenchResult> RunMigrationsBench(const MigrationsBenchOptions& o
   const core::Incarnation to = options.config.FindRegion(options.to)->incarnation;
   const std::string prefix = fmt::format("bench-{:x}", core::RandomBits());
   ASSIGN_OR_RETURN(std::vector<Uin> watched,
-                   CreateUsers(*client, prefix + "-watched", options.from, options.watched));
+                   CreateUsers(options.config, prefix + "-watched", options.from, options.watched));
   ASSIGN_OR_RETURN(const std::vector<Uin> users,
-                   CreateUsers(*client, prefix, options.from, options.users));
+                   CreateUsers(options.config, prefix, options.from, options.users));
   MigrationsBenchResult result;
   Histogram write;
   Histogram pause;

@@ -49,7 +49,7 @@ Result<double> LookUp(router::Client& client, const std::vector<std::string>& na
 Result<NamesBenchResult> RunNamesBench(const NamesBenchOptions& options) {
   const uint64_t run = core::RandomBits() % 100'000'000;
   ASSIGN_OR_RETURN(const auto client, ConnectTo(options.config, options.region));
-  ASSIGN_OR_RETURN(const auto users, CreateUsers(*client, fmt::format("names-{}", run),
+  ASSIGN_OR_RETURN(const auto users, CreateUsers(options.config, fmt::format("names-{}", run),
                                                  options.region, options.users));
   const core::RegionConfig* at = options.config.FindRegion(options.at);
   uint64_t number = 0;

@@ -107,9 +107,10 @@ Status ReadAll(Client& client, Uin user, uint64_t first, uint64_t step, uint64_t
 Result<SyncBenchResult> RunSyncBench(const SyncBenchOptions& options) {
   const uint64_t run = core::RandomBits();
   ASSIGN_OR_RETURN(const auto client, ConnectTo(options.config, options.region));
-  ASSIGN_OR_RETURN(const auto senders, CreateUsers(*client, fmt::format("bench-{:x}-from", run),
-                                                   options.region, options.readers));
-  ASSIGN_OR_RETURN(const auto users, CreateUsers(*client, fmt::format("bench-{:x}-to", run),
+  ASSIGN_OR_RETURN(const auto senders,
+                   CreateUsers(options.config, fmt::format("bench-{:x}-from", run), options.region,
+                               options.readers));
+  ASSIGN_OR_RETURN(const auto users, CreateUsers(options.config, fmt::format("bench-{:x}-to", run),
                                                  options.region, options.readers));
   SyncBenchResult result;
   const int64_t begun_ns = NowNs();
