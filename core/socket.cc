@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <poll.h>
+#include <sched.h>
 #include <zmq.h>
 
 #include <algorithm>
@@ -172,11 +173,22 @@ bool IsReadable(const Pollable& pollable, bool by_descriptor) {
   return (events & ZMQ_POLLIN) != 0;
 }
 
+bool MayScheduleAsBatch() {
+  if (::sched_getscheduler(0) != SCHED_OTHER) return false;
+  const sched_param none = {};
+  return ::sched_setscheduler(0, SCHED_BATCH, &none) == 0 &&
+         ::sched_setscheduler(0, SCHED_OTHER, &none) == 0;
+}
+
 }  // namespace
 
 Context::Context(int io_threads) : raw_(zmq_ctx_new()) {
   CHECK(raw_ != nullptr, "out of memory");
   zmq_ctx_set(raw_, ZMQ_IO_THREADS, io_threads);
+  // An I/O thread that is woken does not interrupt whoever woke it, who mostly has more to send: it
+  // takes a free processor, or all of the turn's messages at once. ZeroMQ aborts if the kernel
+  // refuses a policy; and one that the operator chose stays.
+  if (MayScheduleAsBatch()) zmq_ctx_set(raw_, ZMQ_THREAD_SCHED_POLICY, SCHED_BATCH);
 }
 
 Context::~Context() {
