@@ -27,7 +27,7 @@ homeport_library(io
   LINK homeport_core PkgConfig::ZMQ spdlog::spdlog Threads::Threads)
 homeport_library(os
   rocks_store.cc http.cc
-  LINK homeport_io PkgConfig::ROCKSDB PkgConfig::HTTPLIB prometheus-cpp::core)
+  LINK homeport_io homeport_rocksdb PkgConfig::HTTPLIB prometheus-cpp::core)
 homeport_test(core_test
   tests/status_test.cc tests/codec_test.cc tests/config_test.cc tests/store_test.cc
   tests/buffered_store_test.cc

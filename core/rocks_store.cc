@@ -5,6 +5,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
+#include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_batch.h>
@@ -21,6 +22,8 @@ constexpr size_t kBlockCacheBytes = 64 << 20;
 constexpr double kBloomBitsPerKey = 10;
 // Most rows that are looked up before they are put are new: a filter spares the search for them.
 constexpr double kMemtableBloomShare = 0.05;
+// Shard and table. Rows come sorted, so each is looked for from where the last of them was put.
+constexpr size_t kInsertHintBytes = 3;
 constexpr int kMemtablesMax = 3;
 constexpr int kBackgroundJobsMax = 2;
 
@@ -29,6 +32,15 @@ rocksdb::Slice Slice(std::string_view bytes) {
 }
 std::string_view View(const rocksdb::Slice& slice) {
   return {slice.data(), slice.size()};
+}
+
+// As RocksDB encodes it: a kind and two sizes for each row.
+size_t BytesAbout(const WriteBatch& batch) {
+  size_t bytes = 0;
+  for (const WriteBatch::Op& op : batch.ops()) {
+    bytes += 8 + op.key.size() + (op.value ? op.value->size() : 0);
+  }
+  return bytes;
 }
 
 // The database's warnings, as lines of our own log. RocksDB's own log file would lie on the store's
@@ -61,11 +73,16 @@ rocksdb::Options DatabaseOptions(const std::string& dir, uint64_t memtable_bytes
   options.create_if_missing = true;
   options.paranoid_checks = true;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-  options.compression = rocksdb::kLZ4Compression;
-  options.bottommost_compression = rocksdb::kZSTD;
+  // zstd only from the level on where rows stay for long, beyond the first 3 GB: above it they are
+  // soon written again, and it was a third of what that costs.
+  options.compression_per_level = {rocksdb::kLZ4Compression, rocksdb::kLZ4Compression,
+                                   rocksdb::kLZ4Compression, rocksdb::kZSTD};
   options.write_buffer_size = memtable_bytes;
   options.memtable_prefix_bloom_size_ratio = kMemtableBloomShare;
   options.memtable_whole_key_filtering = true;
+  options.allow_concurrent_memtable_write = false;  // there is one writer
+  options.memtable_insert_with_hint_prefix_extractor.reset(
+      rocksdb::NewCappedPrefixTransform(kInsertHintBytes));
   options.max_write_buffer_number = kMemtablesMax;
   options.max_background_jobs = kBackgroundJobsMax;
   options.info_log = std::make_shared<WarningLog>(dir);
@@ -113,7 +130,7 @@ class RocksStoreOnDisk final : public RocksStore {
 
   Status Write(const WriteBatch& batch) override {
     if (batch.empty()) return {};
-    rocksdb::WriteBatch ops;
+    rocksdb::WriteBatch ops(BytesAbout(batch));
     for (const WriteBatch::Op& op : batch.ops()) {
       const rocksdb::Status status =
           op.value ? ops.Put(Slice(op.key), Slice(*op.value)) : ops.Delete(Slice(op.key));
