@@ -8,7 +8,9 @@
 namespace homeport::core {
 namespace {
 
-// A region's keys begin with shard, table and owner, and most scans stay within one owner.
+// A region's keys begin with shard, table and owner, and most scans stay within one owner; nearly
+// all others within one table.
+constexpr size_t kTableBytes = 3;
 constexpr size_t kGroupBytes = 11;
 constexpr uint64_t kChangeBytes = 100;  // of a change beside its key and value, about
 
@@ -25,6 +27,8 @@ StoreLayer::Ascending& StoreLayer::GroupOf(std::string_view key) {
   const auto found = groups_.find(name);
   if (found != groups_.end()) return found->second;
   const HashedKey kept(memory_.Copy(name.key), name.hash);
+  const HashedKey table(kept.key.substr(0, kTableBytes));
+  tables_.try_emplace(table, memory_.resource()).first->second.push_back(kept);
   return groups_.emplace(kept, Ascending(memory_.resource())).first->second;
 }
 
@@ -57,6 +61,7 @@ void StoreLayer::Add(const HashedKey& key, std::optional<std::string_view> value
 void StoreLayer::Clear() {
   changes_.clear();
   groups_.clear();
+  tables_.clear();
   memory_.Clear();
   bytes_ = 0;
 }
@@ -81,12 +86,22 @@ StoreLayer::Range StoreLayer::Between(std::string_view first, std::string_view e
     const auto group = groups_.find(HashedKey(name));
     return group == groups_.end() ? Range{nullptr, nullptr} : within(group->second);
   }
-  for (const auto& [prefix, group] : groups_) {
-    const Range range = within(group);
+  // Groups do not overlap, and each is in order: only they are sorted, not their keys.
+  std::vector<std::pair<std::string_view, Range>> ranges;
+  const auto may_have = [&](std::string_view prefix) {
+    return prefix >= first.substr(0, prefix.size()) && (end.empty() || prefix < end);
+  };
+  for (const auto& [table, groups] : tables_) {
+    if (!may_have(table.key)) continue;
+    for (const HashedKey& group : groups) {
+      if (may_have(group.key)) ranges.emplace_back(group.key, within(groups_.at(group)));
+    }
+  }
+  std::sort(ranges.begin(), ranges.end(),
+            [](const auto& a, const auto& b) { return a.first < b.first; });
+  for (const auto& [prefix, range] : ranges) {
     gathered->insert(gathered->end(), range.first, range.end);
   }
-  std::sort(gathered->begin(), gathered->end(),
-            [](const Change* a, const Change* b) { return a->key < b->key; });
   return {gathered->data(), gathered->data() + gathered->size()};
 }
 

@@ -60,7 +60,8 @@ class StoreLayer {
 
   Arena memory_;  // of all below
   HashedMap<Change*> changes_;
-  HashedMap<Ascending> groups_;  // the same, by the first bytes of their keys
+  HashedMap<Ascending> groups_;                    // the same, by the first bytes of their keys
+  HashedMap<std::pmr::vector<HashedKey>> tables_;  // the names of the groups, by their first bytes
   uint64_t bytes_ = 0;
 };
 
