@@ -32,6 +32,10 @@ std::string Compress(std::string_view bytes) {
   return out;
 }
 
+bool LooksCompressed(std::string_view bytes) {
+  return bytes.starts_with("\x28\xb5\x2f\xfd");
+}
+
 Result<std::string> Decompress(std::string_view compressed, uint64_t size) {
   static thread_local std::unique_ptr<ZSTD_DCtx, Free> context(ZSTD_createDCtx());
   // Asked before the memory is taken.

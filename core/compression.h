@@ -13,5 +13,7 @@ std::string Compress(std::string_view bytes);
 // kBadRequest unless `compressed` is one zstd frame of exactly `size` bytes. Never takes more
 // memory than that.
 Result<std::string> Decompress(std::string_view compressed, uint64_t size);
+// Whether they begin as all that Compress gives: with the magic number of a frame.
+bool LooksCompressed(std::string_view bytes);
 
 }  // namespace homeport::core

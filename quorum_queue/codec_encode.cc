@@ -11,6 +11,13 @@ constexpr size_t kCompressFrom = 512;
 // A frame of its own costs more than copying a body this small next to its neighbours.
 constexpr size_t kJoinRunBytesMax = 32 << 10;
 constexpr size_t kJoinedBytesMax = 512 << 10;
+// Smaller entries that were compressed one by one still have much in common.
+constexpr size_t kCompressedWellFrom = 2 << 10;
+
+bool IsCompressedAlready(const EntryRun& run) {
+  return run.body.size() >= run.count() * kCompressedWellFrom &&
+         core::LooksCompressed(run.body.view());
+}
 
 // Writes runs: the header part into frame 0, the body as a frame of its own.
 class RunWriter {
@@ -20,7 +27,7 @@ class RunWriter {
   void Write(const EntryRun& run, wire::Run::Builder to) {
     WriteRun(run, to);
     SharedBytes body = run.body;
-    if (compress_ && body.size() >= kCompressFrom) {
+    if (compress_ && body.size() >= kCompressFrom && !IsCompressedAlready(run)) {
       std::string compressed = core::Compress(body.view());
       if (compressed.size() < body.size()) {
         body = SharedBytes(std::move(compressed));

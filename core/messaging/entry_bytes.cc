@@ -5,28 +5,19 @@
 #include "core/compression.h"
 
 namespace homeport::core {
-namespace {
-
-constexpr std::string_view kFrameMagic("\x28\xb5\x2f\xfd", 4);
-
-bool IsPacked(std::string_view payload) {
-  return payload.starts_with(kFrameMagic);
-}
-
-}  // namespace
 
 std::string PackEntry(std::string_view entry) {
   return Compress(entry);
 }
 
 uint64_t EntryBytes(std::string_view payload) {
-  if (!IsPacked(payload)) return payload.size();
+  if (!LooksCompressed(payload)) return payload.size();
   const unsigned long long size = ZSTD_getFrameContentSize(payload.data(), payload.size());
   return size <= kEntryBytesMax ? size : 0;  // the codes of errors are higher
 }
 
 Result<std::optional<std::string>> UnpackEntry(std::string_view payload) {
-  if (!IsPacked(payload)) return std::optional<std::string>();
+  if (!LooksCompressed(payload)) return std::optional<std::string>();
   const uint64_t size = EntryBytes(payload);
   if (size == 0) return Status::Corrupt("a packed entry that does not say its size");
   Result<std::string> entry = Decompress(payload, size);
