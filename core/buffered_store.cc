@@ -42,12 +42,17 @@ BufferedStore::~BufferedStore() {
 
 // ---- reads
 
+std::optional<std::string> BufferedStore::LookUp(const HashedKey& key) const {
+  const std::optional<std::string_view>* changed = waiting_->Find(key);
+  if (changed == nullptr) changed = writing_->Find(key);
+  return changed != nullptr ? Copy(*changed) : store_->Get(key.key);
+}
+
 std::optional<std::string> BufferedStore::Get(std::string_view key) const {
   const HashedKey hashed(key);
+  if (!options_.is_read_again(key)) return LookUp(hashed);
   if (const RowCache::Row* known = read_.Find(hashed)) return Copy(known->value());
-  const std::optional<std::string_view>* changed = waiting_->Find(hashed);
-  if (changed == nullptr) changed = writing_->Find(hashed);
-  std::optional<std::string> value = changed != nullptr ? Copy(*changed) : store_->Get(key);
+  std::optional<std::string> value = LookUp(hashed);
   if (!value.has_value() || value->size() <= options_.read_bytes_max) read_.Add(hashed, value);
   return value;
 }
@@ -72,14 +77,18 @@ Status BufferedStore::Write(const WriteBatch& batch) {
   }
   for (const WriteBatch::Op& op : batch.ops()) {
     const HashedKey key(op.key);
-    if (op.value.has_value() && op.value->size() > options_.read_bytes_max) {
-      read_.Erase(key);
-    } else {
-      read_.Update(key, op.value);
-    }
+    if (options_.is_read_again(op.key)) UpdateRead(key, op.value);
     waiting_->Add(key, op.value, op.value.has_value() && options_.is_put_once(op.key));
   }
   return {};
+}
+
+void BufferedStore::UpdateRead(const HashedKey& key, const std::optional<std::string>& value) {
+  if (value.has_value() && value->size() > options_.read_bytes_max) {
+    read_.Erase(key);
+  } else {
+    read_.Update(key, value);
+  }
 }
 
 // REQUIRES: Settle() was Ok.

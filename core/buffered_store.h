@@ -28,11 +28,13 @@
 namespace homeport::core {
 
 struct BufferedStoreOptions {
-  uint64_t bytes_max = 1 << 20;  // that wait; as many again may be on the way
+  uint64_t bytes_max = 4 << 20;  // that wait; as many again may be on the way
   // Remembered, of each of two generations.
-  size_t rows_read_max = 50'000;
-  size_t rows_read_bytes_max = 16 << 20;
-  size_t read_bytes_max = 1 << 10;  // larger values are not
+  size_t rows_read_max = 200'000;
+  size_t rows_read_bytes_max = 32 << 20;
+  size_t read_bytes_max = 4 << 10;  // larger values are not
+  // Whether a key may well be looked up twice. Others are not remembered: they would push those out.
+  bool (*is_read_again)(std::string_view key) = [](std::string_view) { return true; };
   // Whether a key is put at most once, ever: then it leaves no trace when it is deleted in time.
   bool (*is_put_once)(std::string_view key) = [](std::string_view) { return false; };
   // Outlives the store, and is its alone; without it whoever writes waits.
@@ -61,6 +63,8 @@ class BufferedStore : public Store {
   // What the background has, seen over the store below.
   struct Written;
 
+  std::optional<std::string> LookUp(const HashedKey& key) const;
+  void UpdateRead(const HashedKey& key, const std::optional<std::string>& value);
   void Hand();
   Status Settle();
 

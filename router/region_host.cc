@@ -117,6 +117,13 @@ GatewayOptions GatewayOptionsOf(const core::ClusterConfig& config, const std::st
   return options;
 }
 
+// Not the rows that each message has for itself.
+bool IsReadAgain(std::string_view key) {
+  const core::Table table = core::TableOf(key);
+  if (table == core::Table::kInbox) return core::IsInboxEndKey(key);
+  return table != core::Table::kRemembered && !core::IsIntentKey(key);
+}
+
 // Whether some shard's writer has so much under way that mending had better wait.
 bool AppendsAreBusy(const replicator::RegionStatus& status) {
   return std::any_of(status.shards.begin(), status.shards.end(), [](const auto& shard) {
@@ -232,7 +239,9 @@ RegionHostImpl::RegionHostImpl(core::Context& context, const RegionHostOptions& 
       metrics_(registry_, config_, self_),
       wakeup_(std::move(wakeup)),
       directory_(std::move(directory)),
-      rows_(directory_.store.get(), {.is_put_once = core::IsIntentKey, .background = &row_writer_}),
+      rows_(directory_.store.get(), {.is_read_again = IsReadAgain,
+                                     .is_put_once = core::IsIntentKey,
+                                     .background = &row_writer_}),
       flusher_(directory_.store.get(),
                [this](double seconds, bool ok) {
                  metrics_.ObserveFlush(seconds, ok);

@@ -7,12 +7,12 @@
 #include <optional>
 #include <set>
 #include <tuple>
-#include <unordered_map>
 #include <utility>
 
 #include "core/check.h"
 #include "core/codec.h"
 #include "core/config.h"
+#include "core/hashed_key.h"
 #include "core/messaging/entry_bytes.h"
 #include "core/messaging/handles.h"
 #include "core/messaging/intents.h"
@@ -60,6 +60,7 @@ class Applier {
   Status Apply(wire::Entry::Reader entry) {
     if (entry.getVersion() != kEntryVersion) return Status::Corrupt("entry of an unknown version");
     summary_->written_at = WallMs(entry.getWrittenAtMs());
+    written_.reserve(entry.getEffects().size());
     for (const auto effect : entry.getEffects()) {
       switch (effect.which()) {
         case wire::Effect::PUT:
@@ -117,7 +118,7 @@ class Applier {
       return {};
     }
     const Stamp stamp = ReadStamp(put.getStamp());
-    const auto [written, first] = written_.try_emplace(key);
+    const auto [written, first] = written_.try_emplace(HashedKey(View(put.getKey())));
     if (first && !IsNewest(*table, key, stamp)) written->second = StampOf(key);
     const bool forgets = *table == Table::kRemembered && put.getDeleted();
     if (written->second.has_value() &&
@@ -428,8 +429,8 @@ class Applier {
   WriteBatch* batch_;
   ApplySummary* summary_;
   // Highest stamp of each key touched, as the store will have it after this entry. Looked up, never
-  // walked.
-  std::unordered_map<std::string, std::optional<Stamp>> written_;
+  // walked. The keys are the entry's own bytes.
+  HashedMap<std::optional<Stamp>> written_;
   Outruns outruns_;
   // By role, as the store will have them.
   std::map<std::tuple<Incarnation, ShardId, StreamId>, Cursor> cursors_;

@@ -120,6 +120,8 @@ class Twin {
 
   std::string AnyKey() {
     std::string key(10, 'k');
+    key[2] = static_cast<char>('a' + random_() % 3);  // its table
+    if (random_() % 8 == 0) return key.substr(0, 1 + random_() % 5);
     key.push_back(static_cast<char>('a' + random_() % 4));  // its owner
     if (random_() % 8 == 0) return key;
     key.push_back(static_cast<char>('a' + random_() % 8));
@@ -190,6 +192,7 @@ TEST_P(BufferedStoreRandomTest, LooksAsAMapAndACrashLeavesAPrefix) {
     BufferedStoreOptions options;
     options.bytes_max = 100 * seed;
     options.rows_read_max = 10;
+    options.is_read_again = [](std::string_view key) { return !key.ends_with('b'); };
     if (GetParam()) options.background = &background.emplace();
     {
       BufferedStore store(&disk, options);
