@@ -22,7 +22,11 @@ pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
 # RocksDB's archive: as a shared library it asks the loader for a thread-local counter at each comparison of two keys.
 find_library(ROCKSDB_ARCHIVE NAMES librocksdb.a rocksdb REQUIRED)
 add_library(homeport_rocksdb INTERFACE)
-target_link_libraries(homeport_rocksdb INTERFACE ${ROCKSDB_ARCHIVE} snappy z bz2 lz4 PkgConfig::ZSTD)
+if(HOMEPORT_SANITIZE)  # tsan.supp knows it by the name of the shared library
+  target_link_libraries(homeport_rocksdb INTERFACE rocksdb)
+else()
+  target_link_libraries(homeport_rocksdb INTERFACE ${ROCKSDB_ARCHIVE} snappy z bz2 lz4 PkgConfig::ZSTD)
+endif()
 
 find_program(CCACHE ccache)
 if(CCACHE)
