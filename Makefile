@@ -81,12 +81,12 @@ docker-down:  ## End them and remove their data
 docker-logs:  ## What they say
 	@$(ENGINE) run $(COMPOSE) logs --tail 100
 
-# Names of docker/scenarios, or all. The usual ones take less than 10 minutes, all of them about half an hour.
+# Names of docker/scenarios, or all: those and a random mix. The usual ones take less than 10 minutes, all about 35.
 SCENARIOS := replica_killed zone_lost asymmetric_cut flapping_link region_cut_off
 docker-test: PREBUILT := $(shell . /etc/os-release && [ "$$ID$$VERSION_ID" = debian12 ] && echo --prebuilt)
 docker-test: docker-deps build  ## Scenarios in containers: SCENARIOS="zone_lost ..." or all
 	@$(ENGINE) run sh -c 'docker/image.sh $(PREBUILT) && python3 tests/scenarios/run.py --backend docker \
-	  $(if $(filter all,$(SCENARIOS)),docker/scenarios/*.toml,$(SCENARIOS:%=docker/scenarios/%.toml))'
+	  $(if $(filter all,$(SCENARIOS)),docker/scenarios/*.toml --seed 1,$(SCENARIOS:%=docker/scenarios/%.toml))'
 
 check: format-check lint test  ## Format, lint, all tests
 
