@@ -31,7 +31,7 @@ class Sender(threading.Thread):
         self.start()
 
     def run(self):
-        hk = api.Api(self.address)
+        hk = api.Api(self.address, forward=False)
         give_up = time.monotonic() + GIVE_UP_SECONDS
         while self.accepted is None and time.monotonic() < give_up:
             status, _ = hk.post("/v1/send", self.message)

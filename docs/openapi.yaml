@@ -6,6 +6,10 @@ info:
     What clients may ask of a gateway, as docs/gateway.md tells. Ids are 64 bits and strings. Bytes are under their key when they are
     UTF-8, else in base64. Every route can also be asked on the stream, by its operationId. router/api.cc has the same table; a test
     compares the two.
+
+    Any region serves any request: one whose home is elsewhere is passed on, and its answer names that region in the header
+    `Homeport-Home`. MOVED (421) is the answer only when the home cannot be reached from here, on the stream, and to a request with the
+    header `Homeport-Forward: no`.
 paths:
   /v1/hello:
     get:

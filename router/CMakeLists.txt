@@ -7,10 +7,10 @@ homeport_library(gateway
   SCHEMAS client.capnp snapshot.capnp
   LINK homeport_replicator)
 homeport_library(api
-  api.cc api_args.cc api_answers.cc stream_session.cc upstream.cc
+  api.cc api_args.cc api_answers.cc stream_session.cc upstream.cc forwarder.cc
   LINK homeport_gateway nlohmann_json::nlohmann_json)
 homeport_library(front
-  http_front.cc gateway_host.cc account_maker.cc
+  http_front.cc front_hub.cc gateway_host.cc account_maker.cc
   LINK homeport_api homeport_client homeport_os Boost::headers)
 homeport_library(client
   calls.cc client.cc client_accounts.cc client_calls.cc client_names.cc session.cc reading_order.cc
@@ -35,7 +35,7 @@ homeport_test(gateway_worlds_test
   ../replicator/tests/failovers.cc
   LINK homeport_client homeport_coordination)
 homeport_test(api_test
-  tests/api_test.cc tests/stream_session_test.cc tests/upstream_test.cc
+  tests/api_test.cc tests/stream_session_test.cc tests/upstream_test.cc tests/forwarder_test.cc
   ../core/tests/messaging/world.cc
   LINK homeport_api)
 target_compile_definitions(router_test PRIVATE HOMEPORT_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

@@ -4,15 +4,12 @@
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
 
-#include <atomic>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
 #include <boost/beast/websocket.hpp>
 #include <deque>
-#include <functional>
 #include <thread>
 #include <unordered_map>
 #include <utility>
@@ -22,13 +19,10 @@
 #include "core/files.h"
 #include "core/listen_address.h"
 #include "core/log.h"
-#include "core/reconnects.h"
-#include "router/account_maker.h"
 #include "router/api.h"
-#include "router/sealed_identity.h"
+#include "router/front_hub.h"
 #include "router/stream_session.h"
 #include "router/token_bucket.h"
-#include "router/upstream.h"
 
 namespace homeport::router {
 
@@ -52,193 +46,13 @@ constexpr auto kQuietMax = std::chrono::seconds(60);
 constexpr auto kHandshakeMax = std::chrono::seconds(10);
 constexpr auto kCloseMax = std::chrono::seconds(2);
 constexpr size_t kLingerBytesMax = 4 << 20;
-constexpr auto kMakeMax = std::chrono::seconds(10);  // an account
-constexpr size_t kMakingMax = 1000;
 constexpr size_t kReadAheadBytes = 512;  // at once, while a request is held
 constexpr auto kTickEvery = std::chrono::milliseconds(50);
 constexpr auto kAcceptAgainAfter = std::chrono::milliseconds(100);
-// One address may ask as fast as so many connections: there may be many people behind it.
-constexpr uint32_t kConnectionsOfAddress = 10;
 constexpr const char* kJsonType = "application/json";
 constexpr const char* kProblemType = "application/problem+json";
-
-struct Meters {
-  explicit Meters(const HttpFrontOptions& options)
-      : connections(Gauge(options, "connections", "HTTP and WebSocket connections.")),
-        streams(Gauge(options, "streams", "WebSocket connections.")),
-        requests(Counter(options, "requests_total", "HTTP requests.")),
-        messages(Counter(options, "stream_messages_total", "Messages of clients on streams.")),
-        errors(Counter(options, "errors_total", "HTTP requests answered by an error.")),
-        malformed(Counter(options, "malformed_total", "Connections ended by what is no HTTP.")),
-        refused(Counter(options, "refused_total", "Connections refused: there are too many.")),
-        limited(Counter(options, "limited_total", "Requests refused: faster than is allowed.")),
-        slow(Counter(options, "slow_readers_total", "Streams ended: their client did not read.")),
-        upstream(Counter(options, "upstream_malformed_total", "Answers that could not be read.")) {}
-
-  prometheus::Gauge& connections;
-  prometheus::Gauge& streams;
-  prometheus::Counter& requests;
-  prometheus::Counter& messages;
-  prometheus::Counter& errors;
-  prometheus::Counter& malformed;
-  prometheus::Counter& refused;
-  prometheus::Counter& limited;
-  prometheus::Counter& slow;
-  prometheus::Counter& upstream;
-
- private:
-  static prometheus::Gauge& Gauge(const HttpFrontOptions& options, const std::string& name,
-                                  const std::string& help) {
-    return prometheus::BuildGauge()
-        .Name("homeport_api_" + name)
-        .Help(help)
-        .Register(*options.registry)
-        .Add({{"region", options.region}});
-  }
-  static prometheus::Counter& Counter(const HttpFrontOptions& options, const std::string& name,
-                                      const std::string& help) {
-    return prometheus::BuildCounter()
-        .Name("homeport_api_" + name)
-        .Help(help)
-        .Register(*options.registry)
-        .Add({{"region", options.region}});
-  }
-};
-
-// This region's gateway as the front reaches it, the others as all clients do. Sealed, since it
-// asks for all who come here, and the front limits them itself.
-ClientOptions MakerOptions(const HttpFrontOptions& options) {
-  ClientOptions maker;
-  maker.gateways.push_back({options.region, {}, options.gateway});
-  for (const core::RegionConfig& region : options.config.regions) {
-    if (region.name != options.region) maker.gateways.push_back({region.name, {}, region.gateway});
-  }
-  maker.timeout = kMakeMax;
-  maker.operator_secret = options.config.secret;
-  return maker;
-}
-
-// What connections need of the front. All of it runs on the front's thread.
-class Shared {
- public:
-  using Answered = std::function<void(const ResponseBody&)>;
-
-  Shared(HttpFrontOptions o, std::unique_ptr<core::DealerSocket> dealer,
-         std::unique_ptr<core::Reconnects> reconnects)
-      : options(std::move(o)),
-        meters(options),
-        addresses(kConnectionsOfAddress * options.config.api_rate),
-        dealer_(std::move(dealer)),
-        reconnects_(std::move(reconnects)),
-        fd_(io),
-        reconnects_fd_(io),
-        maker_(MakerOptions(options)) {
-    fd_.assign(dealer_->fd());
-    reconnects_fd_.assign(reconnects_->fd());
-  }
-  ~Shared() {  // the descriptors are ZeroMQ's
-    fd_.release();
-    reconnects_fd_.release();
-  }
-
-  // `answered` is called later, once, unless it is cancelled.
-  uint64_t Ask(const RequestBody& request, Answered answered) {
-    const uint64_t number = upstream_.Ask(SteadyNow(), request, &output_);
-    answered_.emplace(number, std::move(answered));
-    asio::post(io, [this] { CarryOut(); });
-    return number;
-  }
-  void Cancel(uint64_t number) {
-    if (answered_.erase(number) > 0) upstream_.Cancel(number, &output_);
-    asio::post(io, [this] { CarryOut(); });
-  }
-  // As Ask.
-  void Make(NewAccount account, Answered answered) {
-    if (making_.size() >= kMakingMax) {
-      return answered(Status::Overloaded(1000, "too many accounts are being made here; try again"));
-    }
-    if (account.home_region.empty()) account.home_region = options.region;
-    const uint64_t number = next_making_++;
-    making_.emplace(number, std::move(answered));
-    maker_.Make(std::move(account), [this, number](const Result<AccountView>& made) {
-      ResponseBody body = made.ok() ? ResponseBody(ResolvedAnswer{*made, {}}) : made.status();
-      asio::post(
-          io, [this, number, body = std::move(body)] { making_.extract(number).mapped()(body); });
-    });
-  }
-  void Watch() {
-    Watch(&fd_);
-    Watch(&reconnects_fd_);
-  }
-  void Tick() {
-    upstream_.Tick(SteadyNow(), &output_);
-    CarryOut();
-    const auto malformed = static_cast<double>(upstream_.malformed());
-    meters.upstream.Increment(malformed - meters.upstream.Value());
-  }
-
-  // Empty: no page asks. nullopt: a page that may not.
-  std::optional<std::string> AllowedOrigin(std::string_view origin) const {
-    std::string_view allowed = options.config.api_origins;
-    if (origin.empty() || allowed == "*") return std::string(origin);
-    while (!allowed.empty()) {
-      const size_t comma = std::min(allowed.find(','), allowed.size());
-      std::string_view one = allowed.substr(0, comma);
-      while (one.starts_with(' ')) one.remove_prefix(1);
-      while (one.ends_with(' ')) one.remove_suffix(1);
-      if (one == origin) return std::string(origin);
-      allowed.remove_prefix(std::min(comma + 1, allowed.size()));
-    }
-    return std::nullopt;
-  }
-
-  const HttpFrontOptions options;
-  Meters meters;
-  KeyedBuckets addresses;
-  asio::io_context io{1};
-
- private:
-  void Watch(asio::posix::stream_descriptor* fd) {
-    fd->async_wait(asio::posix::stream_descriptor::wait_read, [this, fd](error_code failed) {
-      if (failed) return;
-      CarryOut();
-      Watch(fd);
-    });
-  }
-  void CarryOut() {
-    if (reconnects_->Take()) upstream_.Reconnected(SteadyNow(), &output_);
-    // ZeroMQ's descriptor tells of changes only, so all that is there is taken each time.
-    core::Frames frames;
-    while (true) {
-      for (std::string& bytes : std::exchange(output_.sends, {})) {
-        // What cannot be sent now is sent again.
-        dealer_->Send({core::SharedBytes(std::move(bytes))});
-      }
-      while (dealer_->Receive(&frames)) {
-        upstream_.Receive(frames.size() == 1 ? frames[0].view() : "", &output_);
-      }
-      if (output_.answered.empty() && output_.sends.empty()) return;
-      for (auto& answer : std::exchange(output_.answered, {})) {
-        const auto at = answered_.find(answer.number);
-        if (at == answered_.end()) continue;
-        const Answered answered = std::move(at->second);
-        answered_.erase(at);
-        answered(answer.body);
-      }
-    }
-  }
-
-  const std::unique_ptr<core::DealerSocket> dealer_;
-  const std::unique_ptr<core::Reconnects> reconnects_;
-  asio::posix::stream_descriptor fd_;
-  asio::posix::stream_descriptor reconnects_fd_;
-  Upstream upstream_{UpstreamOptions{}};
-  UpstreamOutput output_;
-  std::unordered_map<uint64_t, Answered> answered_;  // never iterated
-  std::unordered_map<uint64_t, Answered> making_;    // likewise
-  uint64_t next_making_ = 1;
-  AccountMaker maker_;  // last: its thread uses the above
-};
+constexpr const char* kForwardField = "Homeport-Forward";
+constexpr const char* kHomeField = "Homeport-Home";
 
 // Whose requests count together: of IPv6 a client has 64 bits to choose from.
 uint64_t AddressOf(const beast::tcp_stream& stream) {
@@ -269,14 +83,14 @@ class Counted {
 
 class Stream : public std::enable_shared_from_this<Stream> {
  public:
-  Stream(Shared* shared, std::shared_ptr<Counted> connection, beast::tcp_stream stream,
+  Stream(FrontHub* hub, std::shared_ptr<Counted> connection, beast::tcp_stream stream,
          const ConnectionBucket& bucket)
-      : shared_(shared),
+      : hub_(hub),
         connection_(std::move(connection)),
-        counted_(shared->meters.streams),
+        counted_(hub->meters.streams),
         socket_(std::move(stream)),
-        session_({}, &shared->options.config, bucket),
-        timer_(shared->io) {}
+        session_({}, &hub->options.config, bucket),
+        timer_(hub->io) {}
 
   void Start(const http::request<http::string_body>& request) {
     // The stream's own time-outs take over: a ping each half of idle_timeout.
@@ -298,7 +112,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
     });
   }
   void OnMessage() {
-    shared_->meters.messages.Increment();
+    hub_->meters.messages.Increment();
     StreamOutput out;
     if (!socket_.got_text()) {
       session_.OnClosed(&out);
@@ -314,15 +128,17 @@ class Stream : public std::enable_shared_from_this<Stream> {
   void CarryOut(StreamOutput& out) {
     for (const uint64_t token : out.cancels) {
       if (const auto at = numbers_.find(token); at != numbers_.end()) {
-        shared_->Cancel(at->second);
+        hub_->Cancel(at->second);
         numbers_.erase(at);
       }
     }
     for (StreamOutput::Ask& ask : out.asks) {
-      numbers_[ask.token] = shared_->Ask(
-          ask.request, [weak = weak_from_this(), token = ask.token](const ResponseBody& body) {
-            if (const auto self = weak.lock()) self->OnAnswer(token, body);
-          });
+      numbers_[ask.token] = hub_->Ask(ask.request, WhenMoved::kTell,
+                                      [weak = weak_from_this(), token = ask.token](
+                                          const ResponseBody& body, core::Incarnation) {
+                                        if (const auto self = weak.lock())
+                                          self->OnAnswer(token, body);
+                                      });
     }
     for (std::string& text : out.sends) texts_.push_back(std::move(text));
     Count();
@@ -331,7 +147,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
     Arm();
   }
   void Count() {
-    auto& limited = shared_->meters.limited;
+    auto& limited = hub_->meters.limited;
     const uint64_t before = std::exchange(limited_, session_.limited());
     limited.Increment(static_cast<double>(limited_ - before));
   }
@@ -369,7 +185,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   }
   void Close(const StreamOutput::Close& why) {
     if (std::exchange(closing_, true)) return;
-    if (why.code == 1008) shared_->meters.slow.Increment();
+    if (why.code == 1008) hub_->meters.slow.Increment();
     // It is told if it reads now; else the connection ends without a word.
     timer_.expires_after(kCloseMax);
     timer_.async_wait([self = shared_from_this()](error_code failed) {
@@ -389,7 +205,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
     CarryOut(out);
   }
 
-  Shared* const shared_;
+  FrontHub* const hub_;
   const std::shared_ptr<Counted> connection_;
   const Counted counted_;
   websocket::stream<beast::tcp_stream, false> socket_;
@@ -408,11 +224,11 @@ class Stream : public std::enable_shared_from_this<Stream> {
 
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  Connection(Shared* shared, tcp::socket socket)
-      : shared_(shared),
-        counted_(std::make_shared<Counted>(shared->meters.connections)),
+  Connection(FrontHub* hub, tcp::socket socket)
+      : hub_(hub),
+        counted_(std::make_shared<Counted>(hub->meters.connections)),
         stream_(std::move(socket)),
-        bucket_(shared->options.config.api_rate, &shared->addresses, AddressOf(stream_)) {}
+        bucket_(hub->options.config.api_rate, &hub->addresses, AddressOf(stream_)) {}
 
   void Read() {
     buffer_.shrink_to_fit();
@@ -434,7 +250,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     const bool is_http =
         failed.category() == http::make_error_code(http::error::bad_target).category();
     if (!is_http || failed == http::error::end_of_stream) return Shut();
-    shared_->meters.malformed.Increment();
+    hub_->meters.malformed.Increment();
     keep_alive_ = false;
     version_ = 11;
     int http_status = 400;
@@ -449,10 +265,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   }
 
   void Handle(const Request& request) {
-    shared_->meters.requests.Increment();
+    hub_->meters.requests.Increment();
     version_ = request.version();
     keep_alive_ = request.keep_alive();
-    const auto origin = shared_->AllowedOrigin(View(request[http::field::origin]));
+    const auto origin = hub_->AllowedOrigin(View(request[http::field::origin]));
     origin_ = origin.value_or("");
     if (!origin) {
       return Refuse(403,
@@ -461,7 +277,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     const std::string_view target = View(request.target());
     const bool is_stream = target.substr(0, target.find('?')) == kStreamPath;
     if (const Status refused = bucket_.Take(SteadyNow()); !refused.ok()) {
-      shared_->meters.limited.Increment();
+      hub_->meters.limited.Increment();
       return Refuse(429, refused);
     }
     if (request.method() == http::verb::options && !origin_.empty()) return Preflight();
@@ -469,21 +285,22 @@ class Connection : public std::enable_shared_from_this<Connection> {
       if (!websocket::is_upgrade(request)) {
         return Refuse(426, Status::BadRequest("this is for WebSockets"));
       }
-      return std::make_shared<Stream>(shared_, counted_, std::move(stream_), bucket_)
-          ->Start(request);
+      return std::make_shared<Stream>(hub_, counted_, std::move(stream_), bucket_)->Start(request);
     }
     auto read = ReadApiRequest(View(request.method_string()), target, request.body());
     if (const auto* refused = std::get_if<ApiError>(&read)) {
       return Refuse(refused->http_status, refused->status, refused->allow);
     }
-    const auto answered = [self = shared_from_this()](const ResponseBody& body) {
-      self->OnAnswer(body);
+    const auto answered = [self = shared_from_this()](const ResponseBody& body,
+                                                      core::Incarnation forwarded_to) {
+      self->OnAnswer(body, forwarded_to);
     };
     if (auto* account = std::get_if<NewAccount>(&read)) {
-      return shared_->Make(std::move(*account), answered);
+      return hub_->Make(std::move(*account), answered);
     }
     const auto& asked = std::get<RequestBody>(read);
-    number_ = shared_->Ask(asked, answered);
+    const bool goes_itself = beast::iequals(request[kForwardField], "no");
+    number_ = hub_->Ask(asked, goes_itself ? WhenMoved::kTell : WhenMoved::kForward, answered);
     if (WaitOf(asked) > core::Duration(0)) Watch();
   }
 
@@ -503,21 +320,23 @@ class Connection : public std::enable_shared_from_this<Connection> {
     const bool is_gone = failed && failed != asio::error::would_block;
     const bool is_full = buffer_.size() == buffer_.max_size();
     if (!is_gone && !is_full) return Watch();
-    shared_->Cancel(std::exchange(number_, 0));  // it kept this connection alive
+    hub_->Cancel(std::exchange(number_, 0));  // it kept this connection alive
     if (is_gone) return;
     Refuse(429, Status::Overloaded(0,
                                    "so much came behind this request that it cannot wait: take "
                                    "its answer before the next"));
   }
 
-  void OnAnswer(const ResponseBody& body) {
+  void OnAnswer(const ResponseBody& body, core::Incarnation forwarded_to) {
     number_ = 0;
+    home_ = hub_->options.config.FindRegion(forwarded_to);
+    if (home_ != nullptr) hub_->meters.forwarded.Increment();
     error_code ignored;
     stream_.socket().cancel(ignored);  // Watch
     if (const auto* status = std::get_if<Status>(&body)) {
       return Refuse(HttpStatusOf(status->code()), *status);
     }
-    const auto json = AnswerJson(shared_->options.config, body);
+    const auto json = AnswerJson(hub_->options.config, body);
     if (!json) return Refuse(500, Status::Unavailable("the gateway answered something else"));
     Write(MakeReply(200, kJsonType, core::ToText(*json)));
   }
@@ -527,9 +346,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
     reply.keep_alive(keep_alive_);
     if (*type != 0) reply.set(http::field::content_type, type);
     reply.set(http::field::cache_control, "no-store");
+    if (const auto* home = std::exchange(home_, nullptr)) reply.set(kHomeField, home->name);
     if (!origin_.empty()) {
       reply.set(http::field::access_control_allow_origin, origin_);
-      reply.set(http::field::access_control_expose_headers, "Retry-After");
+      reply.set(http::field::access_control_expose_headers,
+                fmt::format("Retry-After, {}", kHomeField));
       reply.set(http::field::vary, "Origin");
     }
     reply.body() = std::move(body);
@@ -537,8 +358,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     return reply;
   }
   void Refuse(int http_status, const Status& why, const std::string& allow = "") {
-    shared_->meters.errors.Increment();
-    const Json problem = ProblemJson(shared_->options.config, why, http_status);
+    hub_->meters.errors.Increment();
+    const Json problem = ProblemJson(hub_->options.config, why, http_status);
     Reply reply = MakeReply(http_status, kProblemType, core::ToText(problem));
     if (!allow.empty()) reply.set(http::field::allow, allow);
     if (http_status == 426) reply.set(http::field::upgrade, "websocket");
@@ -550,7 +371,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Preflight() {
     Reply reply = MakeReply(204, "", "");
     reply.set(http::field::access_control_allow_methods, "GET, POST, PUT, DELETE");
-    reply.set(http::field::access_control_allow_headers, "Content-Type");
+    reply.set(http::field::access_control_allow_headers,
+              fmt::format("Content-Type, {}", kForwardField));
     reply.set(http::field::access_control_max_age, "600");
     Write(std::move(reply));
   }
@@ -581,14 +403,15 @@ class Connection : public std::enable_shared_from_this<Connection> {
   }
   static std::string_view View(beast::string_view text) { return {text.data(), text.size()}; }
 
-  Shared* const shared_;
+  FrontHub* const hub_;
   const std::shared_ptr<Counted> counted_;
   beast::tcp_stream stream_;
   beast::flat_buffer buffer_{kBufferBytesMax};
   std::optional<http::request_parser<http::string_body>> parser_;
   std::optional<Reply> reply_;
   ConnectionBucket bucket_;
-  uint64_t number_ = 0;  // of what is asked and not answered
+  uint64_t number_ = 0;                       // of what is asked and not answered
+  const core::RegionConfig* home_ = nullptr;  // to which the request was passed on
   std::string origin_;
   unsigned version_ = 11;
   bool keep_alive_ = false;
@@ -598,22 +421,22 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
 class HttpFrontThread final : public HttpFront {
  public:
-  HttpFrontThread(HttpFrontOptions options, std::unique_ptr<core::DealerSocket> dealer,
-                  std::unique_ptr<core::Reconnects> reconnects)
-      : shared_(std::move(options), std::move(dealer), std::move(reconnects)),
-        acceptor_(shared_.io),
-        accept_again_(shared_.io),
-        tick_(shared_.io) {}
+  HttpFrontThread(core::Context& context, HttpFrontOptions options)
+      : hub_(context, std::move(options)),
+        acceptor_(hub_.io),
+        accept_again_(hub_.io),
+        tick_(hub_.io) {}
   ~HttpFrontThread() override {
-    shared_.io.stop();
+    hub_.io.stop();
     if (thread_.joinable()) thread_.join();
   }
 
   Status Listen() {
-    const std::string& address = shared_.options.address;
+    RETURN_IF_ERROR(hub_.Connect());
+    const std::string& address = hub_.options.address;
     const size_t colon = address.rfind(':');
     error_code failed;
-    tcp::resolver resolver(shared_.io);
+    tcp::resolver resolver(hub_.io);
     const std::string host = address.substr(0, colon);
     const auto found = resolver.resolve(host == "*" ? "0.0.0.0" : host,
                                         colon < address.size() ? address.substr(colon + 1) : "",
@@ -627,9 +450,8 @@ class HttpFrontThread final : public HttpFront {
     if (failed) return Failed(failed);
     address_ = fmt::format("{}:{}", host, acceptor_.local_endpoint().port());
     Accept();
-    shared_.Watch();
     Tick();
-    thread_ = std::thread([this] { shared_.io.run(); });
+    thread_ = std::thread([this] { hub_.io.run(); });
     return {};
   }
   const std::string& address() const override { return address_; }
@@ -637,25 +459,25 @@ class HttpFrontThread final : public HttpFront {
  private:
   Status Failed(const error_code& why) const {
     return Status::Io(
-        fmt::format("cannot serve clients on {}: {}", shared_.options.address, why.message()));
+        fmt::format("cannot serve clients on {}: {}", hub_.options.address, why.message()));
   }
   void Accept() {
     acceptor_.async_accept([this](error_code failed, tcp::socket socket) {
       if (failed == asio::error::operation_aborted) return;
       if (failed) return AcceptLater();
-      const auto open = static_cast<size_t>(shared_.meters.connections.Value());
-      const bool is_full = open >= shared_.options.connections_max;
+      const auto open = static_cast<size_t>(hub_.meters.connections.Value());
+      const bool is_full = open >= hub_.options.connections_max;
       if (is_full || core::IsReservedDescriptor(socket.native_handle())) {
-        shared_.meters.refused.Increment();
+        hub_.meters.refused.Increment();
       } else {
-        std::make_shared<Connection>(&shared_, std::move(socket))->Read();
+        std::make_shared<Connection>(&hub_, std::move(socket))->Read();
       }
       Accept();
     });
   }
   // Out of descriptors: some must be closed first.
   void AcceptLater() {
-    shared_.meters.refused.Increment();
+    hub_.meters.refused.Increment();
     accept_again_.expires_after(kAcceptAgainAfter);
     accept_again_.async_wait([this](error_code failed) {
       if (!failed) Accept();
@@ -665,12 +487,12 @@ class HttpFrontThread final : public HttpFront {
     tick_.expires_after(kTickEvery);
     tick_.async_wait([this](error_code failed) {
       if (failed) return;
-      shared_.Tick();
+      hub_.Tick();
       Tick();
     });
   }
 
-  Shared shared_;
+  FrontHub hub_;
   tcp::acceptor acceptor_;
   asio::steady_timer accept_again_;
   asio::steady_timer tick_;
@@ -682,14 +504,7 @@ class HttpFrontThread final : public HttpFront {
 
 Result<std::unique_ptr<HttpFront>> HttpFront::Start(core::Context& context,
                                                     HttpFrontOptions options) {
-  const auto key = core::SnapshotKey::FromSecret(options.config.secret);
-  ASSIGN_OR_RETURN(auto dealer,
-                   core::DealerSocket::Connect(
-                       context, options.gateway, kResponseBytesMax, core::WhenDown::kQueue,
-                       NewSealedId(key, SealedRole::kFront, core::RandomBits())));
-  auto reconnects = core::Reconnects::Watch(context, *dealer);
-  auto front = std::make_unique<HttpFrontThread>(std::move(options), std::move(dealer),
-                                                 std::move(reconnects));
+  auto front = std::make_unique<HttpFrontThread>(context, std::move(options));
   RETURN_IF_ERROR(front->Listen());
   return std::unique_ptr<HttpFront>(std::move(front));
 }

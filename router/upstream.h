@@ -1,4 +1,4 @@
-// Upstream: what a front has asked the gateway of its region and waits for.
+// Upstream: what a front has asked the gateway of one region and waits for.
 //
 //   Ask --> sent --(answer)--------------------> answered
 //             ^ |--(no answer for a while)-----> sent again, unchanged: the gateway drops a repeat
@@ -48,8 +48,9 @@ class Upstream {
  public:
   explicit Upstream(UpstreamOptions options) : options_(options) {}
 
-  // Its number, under which it is answered, maybe at once.
-  uint64_t Ask(core::Instant now, const RequestBody& request, UpstreamOutput* out);
+  // Its number, under which it is answered, maybe at once. `known`: as DecodedRequest's.
+  uint64_t Ask(core::Instant now, const RequestBody& request, UpstreamOutput* out,
+               core::MastershipEpoch known = {});
   // Nobody waits for it any more; of what is answered already, nothing.
   void Cancel(uint64_t number, UpstreamOutput* out);
   void Receive(std::string_view bytes, UpstreamOutput* out);

@@ -21,7 +21,7 @@ complain() {
 drivers='coordination/(blocking|call_queue|coordination_server|embedded_client|etcd_client|http_transfers)
 quorum_queue/(local_grant_store|queue_keeper|queue_reader|queue_writer|replica_server|segment_pool|segment_scrubber)
 replicator/relay_log
-router/(account_maker|bootstrap|client|client_calls|client_impl|client_names|gateway_host|http_front|pulse|region_coordination|region_host|shard_digester|snapshot_lender|store_flusher)'
+router/(account_maker|bootstrap|client|client_calls|client_impl|client_names|front_hub|gateway_host|http_front|pulse|region_coordination|region_host|shard_digester|snapshot_lender|store_flusher)'
 protocol=$(git ls-files 'coordination/*.cc' 'coordination/*.h' 'quorum_queue/*.cc' 'quorum_queue/*.h' 'replicator/*.cc' 'replicator/*.h' 'router/*.cc' \
     'router/*.h' 'core/messaging/*.cc' 'core/messaging/*.h' |
   grep -vE '/(tests|example)/' | grep -vE "^($(echo "$drivers" | tr '\n' '|' | sed 's/|$//'))\.(cc|h)$")

@@ -10,15 +10,18 @@ import struct
 
 
 class Api:
-    """One connection to a gateway: `Api("127.0.0.1:7103").post("/v1/send", {...})` answers (status, JSON)."""
+    """One connection to a gateway: `Api("127.0.0.1:7103").post("/v1/send", {...})` answers (status, JSON).
 
-    def __init__(self, address, timeout=60):
+    Without `forward` it is told MOVED of what is at home elsewhere."""
+
+    def __init__(self, address, timeout=60, forward=True):
+        self.always = {} if forward else {"Homeport-Forward": "no"}
         self.address = address.removeprefix("http://")
         self.connection = http.client.HTTPConnection(self.address, timeout=timeout)
 
     def request(self, method, path, body=None, headers=None):
         data = None if body is None else (body if isinstance(body, bytes) else json.dumps(body).encode())
-        self.connection.request(method, path, data, headers or {})
+        self.connection.request(method, path, data, {**self.always, **(headers or {})})
         answer = self.connection.getresponse()
         self.headers = answer.headers
         text = answer.read()
@@ -43,7 +46,7 @@ def create(address, kind, name):
     uin = home.must("POST", "/v1/uins")["uin"]
     claim = {"kind": kind, "name": name, "uin": uin}
     status, answer = home.post("/v1/names", claim)
-    if status == 421:
+    if status == 421:  # out of that gateway's reach
         answer = Api(answer["home"]["api"]).must("POST", "/v1/names", claim)
     if answer["uin"] != uin:
         raise AssertionError(f"the name {name} is taken by {answer}")

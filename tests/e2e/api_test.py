@@ -1,8 +1,10 @@
 """Clients by HTTP and by WebSocket: send, sync, news, MOVED; bad input; slow and fast clients. Nothing of it ends a process."""
 
+import json
 import os
 import random
 import re
+import signal
 import socket
 import struct
 import threading
@@ -41,7 +43,7 @@ def short_connections(cluster, urls):
 
     first = send(sh, alice, 1, "hello", to=bob)
     c.check(send(sh, alice, 1, "hello", to=bob) == first, "the same again is the same message")
-    status, problem = api.Api(urls["ca"]).post("/v1/send", {"from": alice, "client_message_id": "2", "to": bob, "text": "x"})
+    status, problem = api.Api(urls["ca"], forward=False).post("/v1/send", {"from": alice, "client_message_id": "2", "to": bob, "text": "x"})
     c.check(status == 421 and problem["title"] == "MOVED" and problem["home"]["api"] == urls["sh"], problem)
     home = api.Api(problem["home"]["api"])
     home.must("POST", "/v1/send", {"from": alice, "client_message_id": "2", "to": bob, "base64": "/wA="})
@@ -69,6 +71,37 @@ def short_connections(cluster, urls):
     # Seen by the C++ client as well.
     c.check([text for _, text in cluster.inbox("bob é")[0]] == [b"hello", b"\xff\0", b"to all"], "the same inbox")
     return alice, bob
+
+
+def at_any_gateway(cluster, urls):
+    """A client that only ever asks sh, wherever its user lives."""
+    sh = api.Api(urls["sh"])
+    rover = api.create(urls["hk"], "user", "rover")
+    first = send(sh, rover, 1, "at first", to=rover)
+    c.check(sh.headers["Homeport-Home"] == "hk", sh.headers)
+    c.check(send(api.Api(urls["hk"]), rover, 1, "at first", to=rover) == first, "the same message as at its home")
+    for number, home in enumerate(["ca", "sh", "hk"], 2):
+        cluster.run("user", "migrate", "rover", "--to", home)
+        send(sh, rover, number, home, to=rover)
+        c.check(sh.headers["Homeport-Home"] == (None if home == "sh" else home), sh.headers)
+    c.wait_for("all has come", lambda: sorted(m["text"] for m in drain(sh, rover)[0]) == ["at first", "ca", "hk", "sh"])
+    wait = {"user": rover, "snapshot": drain(sh, rover)[1], "wait_ms": 20000}
+    sh.connection.request("POST", "/v1/sync", json.dumps(wait))
+    send(api.Api(urls["ca"]), rover, 5, "awaited", to=rover)
+    page = json.load(sh.connection.getresponse())
+    c.check([m["text"] for m in page["messages"]] == ["awaited"], page)
+    c.check(metric(cluster, "forwarded_total") >= 5, "what is passed on is counted")
+
+
+def home_out_of_reach(cluster, urls, bob):
+    sh = api.Api(urls["sh"])
+    pid = next(p["pid"] for p in cluster.processes() if p.get("region") == "hk")
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        c.wait_for("sh says where bob lives", lambda: sh.post("/v1/sync", {"user": bob})[0] == 421)
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    c.wait_for("sh serves bob again", lambda: sh.post("/v1/sync", {"user": bob})[0] == 200)
 
 
 def stream(urls, alice, bob):
@@ -178,14 +211,10 @@ def changes(urls, alice, bob):
     c.check((group["owner"], group["title"], group["closed"], group["members"]) == (bob, "Yours", True, 1), group)
 
     # A name that is unique in the whole cluster: reserved at the home of its partition, taken at its owner's.
-    door, status = sh, 421
-    while status == 421:
-        status, claim = door.post("/v1/handles", {"owner": alice, "name": "Harbour"})
-        door = api.Api(claim["home"]["api"]) if status == 421 else door
-    c.check(status == 200, claim)
+    claim = sh.must("POST", "/v1/handles", {"owner": alice, "name": "Harbour"})
     c.check(sh.must("PUT", f"/v1/accounts/{alice}/handles/harbour", claim) == done, "taken")
     c.check([one["name"] for one in sh.must("GET", f"/v1/accounts/{alice}/handles?latest=true")["names"]] == ["harbour"], "its own")
-    known = door.must("GET", "/v1/handles/HARBOUR")["handle"]
+    known = sh.must("GET", "/v1/handles/HARBOUR?latest=true")["handle"]
     c.check(known["owner"] == alice, known)
     c.check(sh.must("GET", "/v1/handles/lantern") == {"handle": None}, "nobody's")
     status, problem = sh.request("PUT", f"/v1/accounts/{alice}/handles/lantern", {"claim": "7", "proof": "7"})
@@ -463,6 +492,8 @@ def main():
     with api_cluster.start(api_origins="http://chat.example, https://other.example") as (cluster, urls):
         before = {p["pid"] for p in cluster.processes()}
         alice, bob = short_connections(cluster, urls)
+        at_any_gateway(cluster, urls)
+        home_out_of_reach(cluster, urls, bob)
         stream(urls, alice, bob)
         problems(urls, alice, bob)
         changes(urls, alice, bob)

@@ -116,7 +116,7 @@ def live_in_a_page(cluster, urls, browser, pages):
 
     browser.run(f"say({json.dumps(urls['sh'])}, {json.dumps(alice)}, '1', 'from a page')")
     c.wait_for("the page has sent", lambda: seen()["sent"])
-    c.check(seen()["sent"][0]["status"] == 200 and seen()["sent"][0]["api"] == urls["hk"], seen()["sent"])
+    c.check(seen()["sent"][0]["status"] == 200 and seen()["sent"][0]["home"] == "hk", seen()["sent"])
     c.wait_for("alice has it", lambda: ["from a page"] == [
         m["text"] for m in sh.must("POST", "/v1/sync", {"user": alice})["messages"]])
     texts.append("from a page")  # all devices of a user have what it sent

@@ -77,8 +77,9 @@ def serve(cluster, urls, one, two):
     message = {"from": alice, "client_message_id": "1", "to": bob, "text": "through a gateway"}
     sent = api.Api(one.api).must("POST", "/v1/send", message)
     c.check(api.Api(two.api).must("POST", "/v1/send", message) == sent, "the same message through the other one")
-    status, problem = api.Api(two.api).post("/v1/sync", {"user": bob})
-    c.check(status == 421 and problem["home"]["api"] == urls["hk"], problem)
+    door = api.Api(two.api)
+    door.must("POST", "/v1/sync", {"user": bob})
+    c.check(door.headers["Homeport-Home"] == "hk", "passed on to another region")
 
     # C++ clients through the doors, each with numbers of its own that begin alike.
     ways = [gateway.config(cluster) for gateway in (one, two)]

@@ -19,7 +19,7 @@ def home_of(backend, region, user):
     def at_home():
         nonlocal region
         try:
-            status, answer = api.Api(backend.api(region)).post("/v1/sync", {"user": user, "snapshot": ""})
+            status, answer = api.Api(backend.api(region), forward=False).post("/v1/sync", {"user": user, "snapshot": ""})
         except OSError:  # it died for good: others know who goes on for it
             region = next(other for other in backend.regions if other != region)
             return False

@@ -122,7 +122,7 @@ class Client(threading.Thread):
         try:
             if self.connection is None:
                 doors = self.load.backend.doors(self.at)
-                self.connection = api.Api(doors[self.door % len(doors)], timeout=ANSWER_SECONDS)
+                self.connection = api.Api(doors[self.door % len(doors)], timeout=ANSWER_SECONDS, forward=False)
             status, answer = self.connection.request(method, path, body)
         except (OSError, http.client.HTTPException):
             self.try_next_door()
