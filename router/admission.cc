@@ -5,6 +5,7 @@
 #include <chrono>
 #include <variant>
 
+#include "core/messaging/handles.h"
 #include "core/messaging/queries.h"
 #include "core/messaging/takeovers.h"
 
@@ -45,8 +46,7 @@ struct Admission::ByCommand {
     return self.directory_.NameServedHere(command.name);
   }
   Status operator()(const core::CreateAccount& command) const {
-    RETURN_IF_ERROR(self.directory_.BornHere(command.uin));
-    return self.states_.CheckOpen(self.self_);
+    return self.CheckBirth(command.uin);
   }
   Status operator()(const core::OrderRegion& command) const {
     return self.states_.CheckOrder(command.state);
@@ -75,8 +75,7 @@ struct Admission::ByCommand {
     return self.directory_.ServedHere(command.user);
   }
   Status operator()(const core::CreateGroup& command) const {
-    RETURN_IF_ERROR(self.directory_.ServedHere(core::SubjectOf(command)));
-    return self.states_.CheckOpen(self.self_);
+    return self.CheckBirth(command.group);
   }
   Status operator()(const core::MoveHome& command) const {
     RETURN_IF_ERROR(self.directory_.ServedHere(command.subject));
@@ -97,6 +96,32 @@ struct Admission::ByCommand {
 
 Status Admission::Admit(const core::Command& command, std::optional<Stranger>* stranger) const {
   return std::visit(ByCommand{*this, stranger}, command);
+}
+
+// A drained region gives out no id. But a name may be bound for ever to one that it gave out
+// before, and no other region can create that account.
+Status Admission::CheckBirth(Uin uin) const {
+  RETURN_IF_ERROR(directory_.BornHere(uin));
+  return DrainTarget(uin) ? Status() : states_.CheckOpen(self_);
+}
+
+std::optional<Incarnation> Admission::DrainTarget(Uin uin) const {
+  const auto* drain = core::FindState(states_.all(), self_, core::RegionOrder::kDrain);
+  if (drain == nullptr || !drain->on || core::IsHandlePartition(uin)) return std::nullopt;
+  for (const Incarnation to : drain->to) {
+    if (CheckTarget(to).ok()) return to;
+  }
+  return std::nullopt;
+}
+
+std::optional<core::MoveHome> Admission::MoveAfter(const core::Command& command) const {
+  const auto* account = std::get_if<core::CreateAccount>(&command);
+  const auto* group = std::get_if<core::CreateGroup>(&command);
+  if (account == nullptr && group == nullptr) return std::nullopt;
+  const Uin uin = account != nullptr ? account->uin : group->group;
+  const auto to = DrainTarget(uin);
+  if (!to || directory_.Home(uin).known) return std::nullopt;
+  return core::MoveHome{uin, *to};
 }
 
 // Who was born here is known here, once the region has all that it had acknowledged. Who was not

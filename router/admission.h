@@ -43,6 +43,8 @@ class Admission {
   // Whether users who live here may be sent to live there. Those who live there already are asked
   // about, too.
   core::Status CheckTarget(core::Incarnation to) const;
+  // What is to follow an admitted command: a drained region sends on the account that it creates.
+  std::optional<core::MoveHome> MoveAfter(const core::Command& command) const;
 
   // kUnavailable: it is not up to what it had acknowledged.
   core::Status CheckReady(core::ShardId shard);
@@ -65,6 +67,9 @@ class Admission {
 
  private:
   struct ByCommand;
+  core::Status CheckBirth(core::Uin uin) const;
+  // Where it can go now, if this region is drained.
+  std::optional<core::Incarnation> DrainTarget(core::Uin uin) const;
   core::Status CheckReceiver(core::Uin to, std::optional<Stranger>* stranger) const;
   // Of accounts with ids like this one, all that a dead region had made is here.
   bool HasAllOfTheDead(core::Uin uin) const;

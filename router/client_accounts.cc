@@ -24,7 +24,7 @@ using core::Incarnation;
 namespace {
 
 // So long after an account was created in a region, ids that are held of it are used unasked. Later
-// the region may have been drained, and would refuse the account when the name is bound to its id.
+// the region may have been drained, and the account would live elsewhere than is wanted.
 constexpr core::Duration kOpenFor = std::chrono::seconds(5);
 
 std::string_view Noun(AccountKind kind) {
@@ -148,11 +148,7 @@ void ClientImpl::OnFirstUin(const CreationPtr& creation, const UinAnswer& first)
 }
 
 void ClientImpl::OnFirstKnown(const CreationPtr& creation, const ResolvedAnswer& first) {
-  if (!first.account) {
-    // The region may have been drained since: then no name is to be bound to this id.
-    return Next(creation, Near(core::BirthIncarnation(creation->uin)), core::NewUin{},
-                &ClientImpl::OnStillOpen);
-  }
+  if (!first.account) return LookUpName(creation);
   const AccountView account = Named(*first.account);
   const std::string& handle = creation->wanted.handle;
   if (handle.empty()) return creation->done(account);
@@ -170,10 +166,6 @@ void ClientImpl::OnFirstKnown(const CreationPtr& creation, const ResolvedAnswer&
                  creation->done(WithoutHandle(*creation, taken.status()));
                });
   });
-}
-
-void ClientImpl::OnStillOpen(const CreationPtr& creation, const UinAnswer&) {
-  LookUpName(creation);
 }
 
 void ClientImpl::LookUpName(const CreationPtr& creation) {
@@ -231,14 +223,23 @@ void ClientImpl::LookAtOther(const CreationPtr& creation, Uin other) {
 void ClientImpl::OnOtherKnown(const CreationPtr& creation, const ResolvedAnswer& known) {
   const Incarnation birth = core::BirthIncarnation(creation->other);
   if (known.account) return creation->done(NameTaken(*creation));
-  if (birth != creation->home.incarnation) {
+  if (birth == creation->home.incarnation) return FinishOther(creation);
+  // Nobody can be told to choose a home that gives out no ids, as it is drained or dead.
+  const auto on_id = [this, creation, birth](const Result<UinAnswer>& id) {
+    const bool is_closed = id.ok() ? core::BirthIncarnation(id->uin) != birth
+                                   : id.status().code() == core::Code::kRefused;
+    if (is_closed) return FinishOther(creation);
     const std::string born_in = RegionName(birth);
-    return creation->done(Status::Taken(
+    creation->done(Status::Taken(
         creation->other,
         fmt::format("the name {} is bound to {} of region {} by a creation that did not finish: "
                     "create it with home {} to finish it",
                     Quoted(creation->wanted.name), creation->other.value(), born_in, born_in)));
-  }
+  };
+  Start<UinAnswer>(Near(birth), core::NewUin{}, creation->deadline, on_id);
+}
+
+void ClientImpl::FinishOther(const CreationPtr& creation) {
   creation->uin = creation->other;
   creation->is_own = false;
   ReserveHandle(creation);
@@ -255,9 +256,6 @@ Status ClientImpl::NameTaken(const Creation& creation) const {
 void ClientImpl::OnCreated(const CreationPtr& creation, const ChangedAnswer& created) {
   // Another one finished it first.
   if (!created.changed && !creation->is_own) return creation->done(NameTaken(*creation));
-  // Whoever creates one account may create more.
-  const auto held = held_ids_.try_emplace(creation->home.incarnation, shards_).first;
-  held->second.created_at = Now();
   const NewAccount& wanted = creation->wanted;
   if (wanted.handle.empty()) return ShowCreated(creation);
   TakeUntil(creation->deadline, creation->uin, wanted.handle, creation->claim,
@@ -282,7 +280,13 @@ void ClientImpl::ShowCreated(const CreationPtr& creation) {
 }
 
 void ClientImpl::OnCreatedKnown(const CreationPtr& creation, const ResolvedAnswer& known) {
-  if (known.account) return creation->done(Named(*known.account));
+  if (known.account) {
+    // Whoever creates one account may create more; but not in a region that sends them on.
+    const Incarnation wanted = creation->home.incarnation;
+    const auto held = held_ids_.try_emplace(wanted, shards_).first;
+    held->second.created_at = known.account->home == wanted ? Now() : Now() - 2 * kOpenFor;
+    return creation->done(Named(*known.account));
+  }
   creation->done(Status::Unavailable(
       fmt::format("{} {} was created, but {} does not show it", Noun(creation->wanted.kind),
                   Quoted(creation->wanted.name), creation->home.region)));

@@ -148,7 +148,6 @@ class ClientImpl : public Client {
   void OnTriesKnown(const CreationPtr& creation, const ResolvedAnswer& tries);
   void OnFreshUin(const CreationPtr& creation, const UinAnswer& fresh);
   void OnFirstUin(const CreationPtr& creation, const UinAnswer& first);
-  void OnStillOpen(const CreationPtr& creation, const UinAnswer& open);
   void OnFirstKnown(const CreationPtr& creation, const ResolvedAnswer& first);
   void LookUpName(const CreationPtr& creation);
   void OnNameKnown(const CreationPtr& creation, const ResolvedAnswer& known);
@@ -158,6 +157,7 @@ class ClientImpl : public Client {
   void OnNameBound(const CreationPtr& creation, const UinAnswer& bound);
   void LookAtOther(const CreationPtr& creation, Uin other);
   void OnOtherKnown(const CreationPtr& creation, const ResolvedAnswer& known);
+  void FinishOther(const CreationPtr& creation);
   void OnCreated(const CreationPtr& creation, const ChangedAnswer& created);
   void ShowCreated(const CreationPtr& creation);
   void OnCreatedKnown(const CreationPtr& creation, const ResolvedAnswer& known);

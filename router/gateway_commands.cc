@@ -77,7 +77,9 @@ void Gateway::Impl::Answer(const Origin& origin, core::Command command) {
     pending.claimed = admission.Claimed(reserve->owner, reserve->name);
   }
   repeats.Wait(origin);
+  const auto move = admission.MoveAfter(command);
   Execute(std::move(command), std::move(pending));
+  if (move) Execute(*move);
 }
 
 Ticket Gateway::Impl::Execute(core::Command command, PendingCommand pending) {

@@ -79,10 +79,6 @@ TEST_F(GatewayOrdersTest, ADrainedRegionTakesNobodyNew) {
   EXPECT_EQ(refused.code(), Code::kRefused);
   EXPECT_NE(refused.message().find("hk is drained to ca by ann@ops1"), std::string::npos)
       << refused;
-  EXPECT_EQ(MustFail(kHk, core::CreateAccount{alice_, AccountKind::kUser, "new"}).code(),
-            Code::kRefused);
-  EXPECT_EQ(MustFail(kHk, core::ChangeCommand(core::CreateGroup{alice_, "g", alice_, "t"})).code(),
-            Code::kRefused);
   // Those it has are served until they are moved.
   t_.Get<SentAnswer>(kHk, core::Send(alice_, 1, bob_, "hello"));
   t_.Get<UinAnswer>(kSh, core::NewUin{});
@@ -93,6 +89,24 @@ TEST_F(GatewayOrdersTest, ADrainedRegionTakesNobodyNew) {
   EXPECT_TRUE(std::get<ChangedAnswer>(away.body).changed);
   ASSERT_TRUE(Order(kHk, OrderOf(kHkIncarnation, RegionOrder::kDrain, false, 2)).ok());
   t_.Get<UinAnswer>(kHk, core::NewUin{});
+}
+
+TEST_F(GatewayOrdersTest, ADrainedRegionFinishesACreationAndSendsTheAccountOn) {
+  const Uin group = t_.world.NewUinAt(kHk);
+  const core::ChangeCommand create = core::CreateGroup{group, "late", alice_, "title"};
+  const auto home_of = [&](Uin uin) {
+    return core::FindHome(t_.world.store(kHk), kShards, uin).home;
+  };
+  ASSERT_TRUE(Order(kHk, OrderOf(kHkIncarnation, RegionOrder::kDrain, true)).ok());
+  t_.regions[kHk].silent = Incarnation(3);
+  EXPECT_EQ(MustFail(kHk, create).code(), Code::kRefused) << "it could go nowhere";
+  t_.regions[kHk].silent = {};
+  EXPECT_TRUE(t_.Get<ChangedAnswer>(kHk, create).changed);
+  EXPECT_EQ(home_of(group), Incarnation(3));
+  EXPECT_FALSE(t_.Get<ChangedAnswer>(kHk, create).changed) << "as after a lost answer";
+  EXPECT_EQ(MustFail(kHk, core::CreateAccount{alice_, AccountKind::kUser, "new"}).code(),
+            Code::kTaken);
+  EXPECT_EQ(home_of(alice_), kHkIncarnation) << "no client moves who lives there";
 }
 
 TEST_F(GatewayOrdersTest, NobodyIsSentToABlockedRegion) {

@@ -6,7 +6,9 @@
 #include <optional>
 #include <set>
 
+#include "router/directory.h"
 #include "router/id_source.h"
+#include "router/sealed_identity.h"
 #include "router/tests/fake_cluster.h"
 #include "router/tests/three_regions.h"
 
@@ -160,32 +162,78 @@ TEST(ClientHandlesTest, AnAccountIsAnsweredAgainWithoutItsHome) {
   EXPECT_EQ(again->uin, first->uin);
 }
 
-// Ids that are held of it are not used any more: the names would be bound to them for ever.
-TEST(ClientHandlesTest, ARegionThatWasDrainedBindsNoNames) {
+void DrainHkToCa(ThreeRegions& regions) {
+  core::RegionState drain;
+  drain.region = core::Incarnation(kHk + 1);
+  drain.order = core::RegionOrder::kDrain;
+  drain.on = true;
+  drain.number = 1;
+  drain.by = "ann@ops1";
+  drain.to = {core::Incarnation(kCa + 1)};
+  const auto key = core::SnapshotKey::FromSecret(ThreeRegionsConfig().secret);
+  const auto peer = *ClientPeerOf(NewSealedId(key, SealedRole::kOperator, 1));
+  GatewayOutput out;
+  regions.gateway(kHk).Receive(core::SteadyNow(), peer, EncodeRequest(1, core::OrderRegion{drain}),
+                               &out);
+  EXPECT_EQ(out.commands.size(), 1u);
+  regions.Execute(core::SteadyNow(), kHk, &out);
+  regions.world.Settle();
+}
+
+TEST(ClientHandlesTest, IdsThatAreHeldOfADrainedRegionAreUsedOnceAtMost) {
   FakeCluster cluster;
   const auto client = cluster.Connect(kSh);
-  const auto create = [](Client& by, const std::string& name, const std::string& home) {
-    return by.Create(core::AccountKind::kUser, name, home).status().code();
+  const auto create = [&](const std::string& name, const std::string& home) {
+    return client->Create(core::AccountKind::kUser, name, home);
   };
-  for (int i = 0; i < 10; ++i) {
-    EXPECT_EQ(create(*client, "user" + std::to_string(i), "hk"), Code::kOk);
+  for (int i = 0; i < 10; ++i) EXPECT_TRUE(create("user" + std::to_string(i), "hk").ok());
+  cluster.Do(DrainHkToCa);
+  auto bob = create("bob", "hk");
+  if (!bob.ok()) bob = create("bob", "ca");
+  ASSERT_TRUE(bob.ok()) << bob.status();
+  EXPECT_EQ(bob->home_region, "ca");
+  EXPECT_EQ(create("carol", "hk").status().code(), Code::kRefused);
+  EXPECT_TRUE(create("carol", "ca").ok());
+}
+
+TEST(ClientHandlesTest, WhoSignsUpWhileADrainBeginsLivesAtItsTarget) {
+  for (const bool is_group : {false, true}) {
+    ThreeRegions* regions = nullptr;
+    Uin owner;
+    bool is_drained = false;
+    FakeCluster cluster(
+        [&](int, const RequestBody& request) {
+          const bool binds = std::holds_alternative<core::ClaimName>(request);
+          if (binds && !std::exchange(is_drained, true)) DrainHkToCa(*regions);
+          return Act::kServe;
+        },
+        [&](ThreeRegions& three) {
+          regions = &three;
+          owner = three.world.NewAccount(kSh, core::AccountKind::kUser, "owner");
+          three.world.Settle();
+        });
+    const auto client = cluster.Connect(kSh);
+    const auto made = is_group ? client->CreateGroup("late", "hk", owner, "title", "harbour")
+                               : client->Create(core::AccountKind::kUser, "late", "hk", "harbour");
+    ASSERT_TRUE(made.ok()) << made.status();
+    EXPECT_EQ(made->home_region, "ca");
+    EXPECT_EQ(client->Create(core::AccountKind::kUser, "rival", "sh", "harbour").status().code(),
+              Code::kTaken);
   }
-  cluster.Do([](ThreeRegions& regions) {
-    core::RegionState drain;
-    drain.region = core::Incarnation(kHk + 1);
-    drain.order = core::RegionOrder::kDrain;
-    drain.on = true;
-    drain.number = 1;
-    drain.by = "ann@ops1";
-    drain.to = {core::Incarnation(kCa + 1)};
-    EXPECT_TRUE(regions.world.Run(kHk, core::OrderRegion{drain}).status.ok());
-    regions.world.Settle();
+}
+
+TEST(ClientHandlesTest, ACreationThatStoppedBeforeADrainIsFinishedWithAnyHome) {
+  Uin bound;
+  FakeCluster cluster(nullptr, [&](ThreeRegions& regions) {
+    bound = regions.world.NewUinAt(kHk);
+    const int partition = NamePartitionHome("alice", ThreeRegionsConfig()).value() - 1;
+    regions.world.Run(partition, core::ClaimName{core::AccountKind::kUser, "alice", bound});
+    DrainHkToCa(regions);
   });
-  const auto other = cluster.Connect(kSh);
-  for (int i = 0; create(*other, "early" + std::to_string(i), "hk") == Code::kOk;) ++i;
-  EXPECT_EQ(create(*client, "bob", "hk"), Code::kRefused);
-  EXPECT_EQ(create(*client, "carol", "hk"), Code::kRefused);
-  EXPECT_EQ(create(*client, "carol", "ca"), Code::kOk);
+  const auto made = cluster.Connect(kSh)->Create(core::AccountKind::kUser, "alice", "sh");
+  ASSERT_TRUE(made.ok()) << made.status();
+  EXPECT_EQ(made->uin, bound);
+  EXPECT_EQ(made->home_region, "ca");
 }
 
 // Another one takes the handle between any two steps of a creation.
