@@ -690,7 +690,9 @@ void RegionHostImpl::Publish(Instant now) {
   keeper_->SetForeground(AppendsAreBusy(figures.status));
   watch_.Look(now, figures.status);
   groups_.Look(figures.status, keeper_->Status());
-  ids_.Look(now, HighestId());
+  const uint64_t highest_id = HighestId();
+  ids_.Look(now, highest_id);
+  Step(now, replicator::UseIds{ids_.Above(highest_id)});
   keeper_->SetWriters(OpenWritersOf(self_.incarnation, figures.status));
   pulse_.Tell(ReadinessOf(figures.ready, figures.status));
 }

@@ -52,6 +52,12 @@ void RegionIds::Look(Instant now, uint64_t through) {
   given_up_at_ = now + kWait;
 }
 
+IdRange RegionIds::Above(uint64_t through) const {
+  // The next range is about to do the same; until then no shard is pushed to the end of this one.
+  if (reserve_ != nullptr && range_.last != IdRange().last) return range_;
+  return {std::max(range_.first, through + 1), range_.last};
+}
+
 std::optional<IdRange> RegionIds::Turn(Instant now) {
   if (reserve_ == nullptr) return std::nullopt;
   uint64_t number = 0;

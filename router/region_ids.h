@@ -32,6 +32,9 @@ class RegionIds {
   void Look(core::Instant now, uint64_t through);
   // Goes on with what is under way. Where ids are to come from now on, if that is new.
   std::optional<core::IdRange> Turn(core::Instant now);
+  // What is left of the range above `through`, as of Look. Shards that go on from there stay close
+  // together, so that ids rise in the whole region.
+  core::IdRange Above(uint64_t through) const;
 
  private:
   bool IsDue(core::Instant now, uint64_t through) const;

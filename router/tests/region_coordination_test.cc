@@ -136,7 +136,9 @@ TEST_F(RegionCoordinationTest, ARegionTakesTheNextIdsWhenHalfAreGivenOut) {
   RegionIds ids(context_, &config_, region_.incarnation, *range);
   ids.Look(core::SteadyNow(), kFirstIds / 2 - 1);
   EXPECT_FALSE(ids.Turn(core::SteadyNow()).has_value());
+  EXPECT_EQ(ids.Above(kFirstIds / 2 - 1), (core::IdRange{kFirstIds / 2, kFirstIds}));
   ids.Look(core::SteadyNow(), kFirstIds / 2);
+  EXPECT_EQ(ids.Above(kFirstIds / 2), *range) << "while the next is asked for";
   EXPECT_EQ(NextOf(&ids), (core::IdRange{kFirstIds + 1, 3 * kFirstIds}));
   // With the store away it goes on past the end, and comes back to ids of its own.
   StopStore();

@@ -90,6 +90,20 @@ def ids(cluster):
     c.check(all(region["used_up"] >= 2000 for region in cluster.json("id", "status")["regions"]), "ids are counted")
 
 
+def ids_rise_in_a_region(cluster):
+    """One shard gives out many; soon all others go on above them."""
+    block = cluster.json("id", "allocate", "500000", "--region", "sh")
+    last = int(block["first"]) + (block["count"] - 1) * block["step"]
+    above = set()
+
+    def in_most_shards():
+        one = int(cluster.json("id", "allocate", "1", "--region", "sh")["first"])
+        if one > last:
+            above.add(one % block["step"])
+        return len(above) > block["step"] // 2
+    c.wait_for("other shards give out higher ids", in_most_shards, 30)
+
+
 def main():
     with c.Cluster(processes=False) as cluster:
         for number, user in enumerate(USERS):
@@ -98,6 +112,7 @@ def main():
         change_hands(cluster)
         with_handles(cluster)
         ids(cluster)
+        ids_rise_in_a_region(cluster)
         c.wait_for("all regions are equal", cluster.equal, 60)
 
 
