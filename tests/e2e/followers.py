@@ -25,13 +25,14 @@ def sender(message):
 
 
 class Follower:
-    """One user's client. What it had when its connection was cut is what counts: whole answers, with their snapshot.
+    """One user's device. What it had when its connection was cut is what counts: whole answers, with their snapshot.
 
     The first answer after `loses_after` messages is lost with the connection, whatever else happens."""
 
     def __init__(self, address, user, name, loses_after, seed):
         self.address = address
         self.user = user
+        self.device = api.register(address, user, 1)
         self.name = name
         self.snapshot = ""
         self.messages = []  # (sender bytes, body bytes)
@@ -71,12 +72,12 @@ class Follower:
             if "news" in told:
                 self.stop.wait(self.chance.uniform(0, LOOKS_AFTER))
                 self.sync(stream)
-            else:
+            elif "replaced" not in told:  # as by a late request of its last life
                 self.refused(told)
-                self.subscribe(stream)
+            self.subscribe(stream)  # which acknowledges what it has
 
     def subscribe(self, stream):
-        stream.send({"subscribe": {"user": self.user, "snapshot": self.snapshot}})
+        stream.send({"subscribe": {"user": self.user, "device": self.device, "snapshot": self.snapshot}})
 
     def refused(self, answer):
         """All these clients share one address, which may ask only so fast."""
@@ -86,7 +87,7 @@ class Follower:
     def sync(self, stream):
         more = True
         while more:
-            request = {"user": self.user, "snapshot": self.snapshot, "items_max": PAGE}
+            request = {"user": self.user, "device": self.device, "snapshot": self.snapshot, "items_max": PAGE}
             if self.loses_after is not None and len(self.messages) >= self.loses_after:
                 self.loses_after = None
                 stream.send({"id": 1, "sync": request})
@@ -101,6 +102,11 @@ class Follower:
             self.messages += [(sender(m), c.body(m)) for m in page["messages"]]
             self.snapshot = page["snapshot"]
             self.resumed |= self.had > 0 and bool(page["messages"])
+
+    def has_acknowledged(self):
+        """A home writes that down, with the time, for each 100 messages."""
+        status, page = api.Api(self.address).post("/v1/sync", {"user": self.user, "items_max": 1})
+        return status == 200 and page["devices"][0]["seen_at"] > page["devices"][0]["registered_at"]
 
     def state(self, wanted):
         return (f"{self.name}: {len(self.messages)} of {len(wanted)} messages, in life {self.lives}, "
@@ -122,10 +128,10 @@ class Follower:
 
 
 class Followers:
-    """Creates `count` of the users in `wanted`, those with the most messages, and follows each from before the first
-    one on; some are cut off all the time."""
+    """Creates the users in `wanted`, and follows each from before its first message on;
+    some are cut off all the time."""
 
-    def __init__(self, cluster, count, wanted, seed):
+    def __init__(self, cluster, wanted, seed):
         self.chance = random.Random(seed)
         self.wanted = wanted  # by name: [(sender bytes, body bytes)]
         apis = [api_cluster.of(cluster, "api", region) for region in cluster.regions.split(",")]
@@ -134,9 +140,8 @@ class Followers:
         self.stop = threading.Event()
         self.thread = threading.Thread(target=self.cut_some)
         try:
-            for name in sorted(wanted, key=lambda name: -len(wanted[name]))[:count]:
+            for name in wanted:
                 self.follow(self.chance.choice(apis), name)
-            c.check(len(self.all) == count, f"only {len(self.all)} users to follow: use more logs")
             c.wait_for("all follow", lambda: all(f.snapshot or f.failure for f in self.all))
         except BaseException:
             self.end()
@@ -174,6 +179,7 @@ class Followers:
             c.check(follower.messages == wanted, f"{follower.name}, in {follower.lives} lives: "
                     f"{len(follower.messages)} messages, {len(wanted)} were sent to it, or in another order")
             c.check(follower.resumed, f"{follower.name} was never cut off and resumed")
+            c.wait_for(f"the home of {follower.name} has its acknowledgement", follower.has_acknowledged)
 
     def end(self):
         self.stop.set()

@@ -8,8 +8,8 @@ for more: 10 are 10 million deliveries).
 `again`: an import that broke off goes on with --run; then the same logs are imported anew.
 `faults`: while it runs, replicas are killed with kill -9 all the time, one at a time per region, and each region's
 daemon once.
-`live`: meanwhile 200 of the users follow their inboxes, each cut off and resumed at random: what they
-saw live is the same. The beginnings of 10 logs, so that it takes a minute or two (HOMEPORT_IRC_LINES=10000 for all of
+`live`: meanwhile 200 of the users follow their inboxes with a device each, cut off and resumed at random: what they
+saw live is the same, and their homes have their acknowledgements. The beginnings of 10 logs, so that it takes a minute or two (HOMEPORT_IRC_LINES=10000 for all of
 them, which takes seven).
 """
 
@@ -156,9 +156,11 @@ def again(cluster, files, seed):
 def live(cluster, files, seed):
     c.check(len(files) >= LIVE_FILES, f"only {len(files)} logs")
     files = beginnings(cluster, files, int(os.environ.get("HOMEPORT_IRC_LINES", "200")))
-    expected = irc_reference.read_logs(files)
-    nicks = {os.fsdecode(user): inbox for user, inbox in expected.inbox.items() if NICK.fullmatch(user)}
-    following = followers.Followers(cluster, FOLLOWERS, nicks, seed)
+    inboxes = irc_reference.read_logs(files).inbox
+    chosen = sorted(filter(NICK.fullmatch, inboxes), key=lambda user: -len(inboxes[user]))[:FOLLOWERS]
+    c.check(len(chosen) == FOLLOWERS, f"only {len(chosen)} users to follow: use more logs")
+    expected = irc_reference.read_logs(files, with_device=chosen)
+    following = followers.Followers(cluster, {os.fsdecode(user): expected.inbox[user] for user in chosen}, seed)
     try:
         counts = import_logs(cluster, files, False, seed)
         cluster.run("verify", timeout=600)

@@ -22,6 +22,7 @@ class Expected:
         self.known_as = {}  # user -> nick, by the last rename
         self.members = {}   # user -> None, in order of joining
         self.inbox = {}     # user -> [(sender, body)]
+        self.with_device = set()  # users who get what they send themselves, too
 
     def user(self, nick):
         if nick not in self.user_of:
@@ -46,9 +47,9 @@ def read_line(line, expected):
             counts["joins"] += 1
         counts["messages"] += 1
         for member in expected.members:
-            if member != sender:
+            if member != sender or sender in expected.with_device:
                 expected.inbox[member].append((sender, message.group(2)))
-                counts["deliveries"] += 1
+            counts["deliveries"] += member != sender
         return
     presence = PRESENCE.match(line)
     if presence:
@@ -76,9 +77,10 @@ def read_line(line, expected):
     counts["skipped"] += 1
 
 
-def read_logs(files, before=None):
+def read_logs(files, before=None, with_device=()):
     """`before`: what an earlier import into the same group had led to; it is changed."""
     expected = Expected()
+    expected.with_device = set(with_device)
     if before:
         expected.members, expected.inbox = before.members, before.inbox
     for name in files:
