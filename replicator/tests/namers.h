@@ -1,8 +1,10 @@
 // Namers: people of a World who all want the same few names, claim, release and look them up, and
 // what must have come of it when everything is at rest (docs/names.md, "Invariants").
 //
-// What they were told of a name is linearizable, whoever died and came back, unless a takeover may
-// have forgotten something that they did with it.
+// What they were told of a name is linearizable, whoever died and came back. If a takeover may have
+// forgotten something that they did with it, that holds up to the first takeover, and again once
+// all is settled. And in every world: of those who claim a name between the same two takeovers no
+// two have it at one time.
 #pragma once
 
 #include <fmt/format.h>
@@ -132,12 +134,25 @@ class Namers {
     const std::string name = kNames[world_.Random(kNames.size())];
     world_.At(milliseconds(world_.Random(300)), [=, this] {
       if (world_.Chance(200)) return Look(name, Begin(core::NameAct::kLook, user));
-      if (has_[user][name]) {
-        Release(name, BeginRelease(user));
-      } else {
-        Claim(name, Begin(core::NameAct::kClaim, user));
-      }
+      const bool has = has_[user][name];
+      core::NameOperation change = has ? BeginRelease(user) : Begin(core::NameAct::kClaim, user);
+      change.changed = true;  // or it never takes effect
+      NoteIfEarly(name, change);
+      if (has) return Release(name, change);
+      Claim(name, change);
     });
+  }
+  void NoteIfEarly(const std::string& name, const core::NameOperation& operation) {
+    if (world_.takeovers() == 0) early_[name][operation.called_at] = operation;
+  }
+  // Live regions have given it the name, and there was no takeover since it asked.
+  void Holds(const std::string& name, core::Uin user) {
+    for (const auto& [other, takeovers] : holders_[name]) {
+      EXPECT_TRUE(other == user || takeovers != world_.takeovers())
+          << user << " and " << other << " have " << name << " in one epoch line, after takeover "
+          << takeovers;
+    }
+    holders_[name][user] = world_.takeovers();
   }
   core::NameOperation Begin(core::NameAct act, core::Uin user) {
     core::NameOperation begun;
@@ -159,6 +174,7 @@ class Namers {
     done.changed = changed;
     done.owner = owner;
     history_[name].push_back(done);
+    NoteIfEarly(name, done);
     Next(done.user);
   }
 
@@ -166,6 +182,7 @@ class Namers {
     const core::Uin user = claim.user;
     const core::Uin partition = core::PartitionOfHandle(name, options_);
     const core::ReserveHandle reserve{partition, user, name};
+    const uint32_t takeovers = world_.takeovers();
     Do(name, reserve, [=, this](size_t region, const core::CommandResult& reserved) {
       if (reserved.status.code() == core::Code::kTaken) {
         // What the dead say does not count.
@@ -182,6 +199,8 @@ class Namers {
         ASSERT_TRUE(taken.status.ok()) << taken.status;
         has_[user][name] = true;
         Did(at, user, name, true);
+        const bool by_the_living = !world_.IsDead(region) && !world_.IsDead(at);
+        if (by_the_living && takeovers == world_.takeovers()) Holds(name, user);
         ++claimed_;
         End(name, claim, true);
       });
@@ -189,6 +208,7 @@ class Namers {
   }
   void Release(const std::string& name, const core::NameOperation& release) {
     const core::Uin user = release.user;
+    holders_[name].erase(user);
     const core::ReleaseHandle command{user, name, release.heir,
                                       core::ClientMessageId(++last_once_)};
     Do(name, command, [=, this](size_t region, const core::CommandResult& released) {
@@ -247,7 +267,8 @@ class Namers {
       world_.At(milliseconds(1 + world_.Random(150)),
                 [=, this] { DoAt(next, name, command, on_answer); });
     };
-    if (!world_.Runs(at)) return again(world_.Random(world_.regions()));
+    if (!world_.Runs(at) || (is_settled_ && world_.IsDead(at)))
+      return again(world_.Random(world_.regions()));
     world_.Try(at, command, [=, this](const core::CommandResult& result) {
       const core::Code code = result.status.code();
       if (code == core::Code::kMoved) return again(result.status.home().value() - 1u);
@@ -286,18 +307,50 @@ class Namers {
   }
   void CheckHistories(size_t region) {
     const core::Takeovers takeovers = core::LoadTakeovers(world_.rows(region));
-    const core::NameSpec spec(options_.held_back.count() > 0);
+    bool forgot = false;
     for (const std::string& name : kNames) {
-      if (MayHaveLost(takeovers, name)) continue;
-      ++linearized_;
-      EXPECT_TRUE(core::IsLinearizable(history_[name], core::NameState(), spec))
-          << name << " is not linearizable:\n"
-          << Story(name);
+      if (MayHaveLost(takeovers, name)) {
+        forgot = true;
+        std::vector<core::NameOperation> early;
+        for (const auto& [called_at, operation] : early_[name]) early.push_back(operation);
+        ExpectLinearizable(name + " before the first takeover", {}, early);
+      } else {
+        ++linearized_;
+        ExpectLinearizable(name, {}, history_[name]);
+      }
+    }
+    if (forgot) CheckFromHereOn(region);
+  }
+  // All go on for a while, from what the rows say.
+  void CheckFromHereOn(size_t region) {
+    std::map<std::string, core::NameState> settled;
+    for (const std::string& name : kNames) {
+      settled[name] = StateOf(RowOf(region, name));
+      for (const core::Uin user : users_) has_[user][name] = settled[name].owner == user;
+    }
+    history_.clear();
+    is_settled_ = true;
+    Start(users_, world_.now() + seconds(2));
+    ASSERT_TRUE(world_.RunUntil([&] { return Done(); }, seconds(60))) << "names are served again";
+    for (const std::string& name : kNames) {
+      ExpectLinearizable(name + " after all was settled", settled[name], history_[name]);
     }
   }
-  std::string Story(const std::string& name) {
+  static core::NameState StateOf(const core::Handle& row) {
+    if (row.state == core::HandleState::kOwned) return {row.owner, {}, {}};
+    if (row.state != core::HandleState::kHeld) return {};
+    return {{}, row.owner, row.heir != core::Uin() ? row.heir : row.owner};
+  }
+  void ExpectLinearizable(const std::string& what, const core::NameState& from,
+                          const std::vector<core::NameOperation>& history) const {
+    EXPECT_TRUE(core::IsLinearizable(history, from, core::NameSpec(options_.held_back.count() > 0)))
+        << what << " is not linearizable, from owner " << from.owner << " and heir " << from.heir
+        << ":\n"
+        << Story(history);
+  }
+  static std::string Story(const std::vector<core::NameOperation>& history) {
     std::string story;
-    for (const core::NameOperation& one : history_[name]) {
+    for (const core::NameOperation& one : history) {
       static constexpr const char* kActs[] = {"claims", "releases", "looks"};
       story +=
           fmt::format("{}-{}: {} {}: {}, {}\n", one.called_at, one.answered_at, one.user.value(),
@@ -334,6 +387,11 @@ class Namers {
   // By name: what was answered, and how far of each stream the writes stand that it came of.
   std::map<std::string, std::vector<core::NameOperation>> history_;
   std::map<std::string, std::map<core::StreamId, core::Seq>> writes_;
+  // By name and call, as it stood at the first takeover: what was under way has no answer.
+  std::map<std::string, std::map<uint64_t, core::NameOperation>> early_;
+  // By name: who has it and has not begun to release it, and after how many takeovers it got it.
+  std::map<std::string, std::map<core::Uin, uint32_t>> holders_;
+  bool is_settled_ = false;  // nobody asks the dead any more
   uint64_t last_tick_ = 0;
   uint64_t last_once_ = uint64_t{1} << 40;  // beyond those of messages
 };

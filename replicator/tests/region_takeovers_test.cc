@@ -693,6 +693,9 @@ INSTANTIATE_TEST_SUITE_P(
         Planted{"CutsAtTheLowest", {{}, PlantedClerkBug::kCutsAtTheLowest}, "took part"},
         Planted{"LeavesOneOut", {{}, PlantedClerkBug::kLeavesOneOut}, "took part"},
         Planted{"NobodyLoses", {{}, {}, PlantedHandleBug::kNobodyLoses}, "does not know"},
+        Planted{"ExpiresByTime",
+                {{}, {}, PlantedHandleBug::kExpiresByTime},
+                "line, after takeover [1-9]"},
         Planted{"IdsNotWritten", {{}, {}, PlantedHandleBug::kIdsNotWritten}, "given out twice"}),
     [](const auto& planted) { return planted.param.name; });
 
