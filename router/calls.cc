@@ -19,6 +19,9 @@ using core::Uin;
 
 namespace {
 
+// Added to the number of a request, for the inquiry about its subject.
+constexpr uint64_t kInquiry = uint64_t{1} << 62;
+
 // SplitMix64: spreads retries of many clients, nothing more.
 uint64_t Mix(uint64_t n) {
   n += 0x9e3779b97f4a7c15;
@@ -115,6 +118,30 @@ void Calls::AskWhetherDead(Instant now, Incarnation silent, CallsOutput* out) {
     const Incarnation other = region.incarnation;
     if (other != silent && !lost_.contains(other) && !IsBlocked(other)) out->greet.push_back(other);
   }
+}
+
+void Calls::AskWhetherMoved(Instant now, uint64_t number, Call* call, CallsOutput* out) {
+  if (call->route.kind != Route::Kind::kHome) return;
+  const Uin subject = call->route.subject;
+  // Then silence only says that there is no news.
+  if (IsHeld(*call, now) && homes_.contains(subject) && !lost_.contains(call->target)) return;
+  call->inquired = NextRegion(call->inquired);
+  if (call->inquired == call->target) call->inquired = NextRegion(call->inquired);
+  if (call->inquired == call->target) return;
+  out->inquiries.push_back(
+      {call->inquired, number + kInquiry, EncodeRequest(number + kInquiry, ShowRequest{subject})});
+}
+
+void Calls::HearWhetherMoved(Instant now, const Response& response, CallsOutput* out) {
+  const auto at = calls_.find(response.number - kInquiry);
+  const auto* shown = std::get_if<ResolvedAnswer>(&response.body);
+  if (at == calls_.end() || shown == nullptr || !shown->account) return;
+  const AccountView& account = *shown->account;
+  const auto known = homes_.find(at->second.route.subject);
+  const MastershipEpoch epoch = known != homes_.end() ? known->second.epoch : MastershipEpoch{};
+  if (account.home == at->second.target || account.epoch <= epoch) return;
+  if (Find(account.home) == nullptr) return;  // the greetings will tell of it
+  FollowMoved(now, at, Status::Moved(account.home, account.epoch, "its home is elsewhere"), out);
 }
 
 void Calls::Disconnected(Instant now, Incarnation region) {
@@ -263,6 +290,7 @@ void Calls::Receive(Instant now, Incarnation region, std::string_view bytes, Cal
     if (const auto* hello = std::get_if<HelloAnswer>(&response->body)) Meet(hello->regions, out);
     return;
   }
+  if (response->number >= kInquiry) return HearWhetherMoved(now, *response, out);
   const auto at = calls_.find(response->number);
   const bool expected = at != calls_.end() && at->second.sent &&
                         (at->second.target == region || at->second.route.kind == Route::Kind::kAny);
@@ -345,7 +373,10 @@ void Calls::Tick(Instant now, CallsOutput* out) {
       Send(now, at->first, &call, out);
       const bool goes_home =
           call.route.kind == Route::Kind::kHome || call.route.kind == Route::Kind::kName;
-      if (goes_home && call.target == silent) AskWhetherDead(now, silent, out);
+      if (goes_home && call.target == silent) {
+        AskWhetherDead(now, silent, out);
+        AskWhetherMoved(now, at->first, &call, out);
+      }
     }
   }
 }

@@ -19,6 +19,8 @@
 //      it: now and then another region is asked instead
 //  (5) redirects are bounded, and slowed down after the first few: two regions that disagree about
 //      a home (one has not learned yet) are not flooded
+//  (6) a home that is silent may be none any more, as a region that was drained and stopped: the
+//      others are asked in turn where the subject lives, while the request waits on
 //
 // Pure: no sockets or clock; pseudo-random only from the seed given. Not thread safe.
 #pragma once
@@ -91,6 +93,7 @@ struct CallsOutput {
     core::Uin subject;
   };
   std::vector<Send> sends;
+  std::vector<Send> inquiries;  // where somebody lives; they may be lost
   // To be sent a Hello with number 0: their answers tell which regions are dead, and which there
   // are.
   std::vector<core::Incarnation> greet;
@@ -146,6 +149,7 @@ class Calls {
     bool sent = false;   // and not answered
     core::Incarnation target;
     core::Incarnation asked_for = {};  // the home that refuses, while another region is asked
+    core::Incarnation inquired = {};   // last, since the home is silent
     int refusals = 0;
     int redirects = 0;
     core::Duration resend_after{0};
@@ -160,6 +164,8 @@ class Calls {
   bool IsBlocked(core::Incarnation region) const;
   // Any answer of another region tells.
   void AskWhetherDead(core::Instant now, core::Incarnation silent, CallsOutput* out);
+  void AskWhetherMoved(core::Instant now, uint64_t number, Call* call, CallsOutput* out);
+  void HearWhetherMoved(core::Instant now, const Response& response, CallsOutput* out);
   core::Incarnation FirstTarget(const Route& route) const;
   // One that is not blocked, if there is any.
   core::Incarnation NextRegion(core::Incarnation after) const;

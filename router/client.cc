@@ -267,11 +267,14 @@ size_t ClientImpl::CarryOut() {
   size_t finished = 0;
   Meet(std::exchange(unmet_, {}));
   while (!output_.sends.empty() || !output_.finished.empty() || !output_.redirects.empty() ||
-         !output_.greet.empty() || !output_.regions.empty()) {
+         !output_.greet.empty() || !output_.regions.empty() || !output_.inquiries.empty()) {
     CallsOutput output = std::exchange(output_, {});
     Meet(output.regions);
     for (const Incarnation region : output.greet) {
       links_->Send(region, EncodeRequest(0, HelloRequest{}));
+    }
+    for (CallsOutput::Send& inquiry : output.inquiries) {
+      links_->Send(inquiry.region, std::move(inquiry.bytes));
     }
     for (CallsOutput::Send& send : output.sends) {
       if (!links_->Send(send.region, std::move(send.bytes))) {

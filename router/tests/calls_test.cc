@@ -561,5 +561,30 @@ TEST_F(CallsTest, KeepsTheOrderOfSends) {
   }
 }
 
+TEST_F(CallsTest, WhoHasLeftASilentRegionIsFoundByAskingTheOthers) {
+  Start(HomeOf(kAlice), Hi());
+  EXPECT_EQ(Sent().region, kSh);
+  const auto is_told = [&](Incarnation by, Incarnation home, uint32_t moves) {
+    RunUntil(15000);
+    EXPECT_EQ(Sent().region, kSh) << "it may be only slow";
+    ASSERT_FALSE(out.inquiries.empty());
+    EXPECT_EQ(out.inquiries.back().region, by);
+    AccountView alice;
+    alice.uin = kAlice;
+    alice.home = home;
+    alice.epoch = {0, moves};
+    ResolvedAnswer shown;
+    shown.account = alice;
+    Answer(out.inquiries.back(), shown);
+  };
+  is_told(kHk, kSh, 0);
+  EXPECT_TRUE(out.sends.empty());
+  is_told(kCa, kCa, 1);
+  const auto sent = Sent();
+  EXPECT_EQ(sent.region, kCa);
+  Answer(sent, SentAnswer{MessageId(9)});
+  EXPECT_TRUE(Finished().value().ok());
+}
+
 }  // namespace
 }  // namespace homeport::router
