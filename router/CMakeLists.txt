@@ -13,7 +13,7 @@ homeport_library(front
   http_front.cc gateway_host.cc account_maker.cc
   LINK homeport_api homeport_client homeport_os Boost::headers)
 homeport_library(client
-  calls.cc client.cc client_accounts.cc client_calls.cc client_names.cc session.cc reading_order.cc
+  calls.cc client.cc client_accounts.cc client_calls.cc client_names.cc session.cc seen_messages.cc reading_order.cc
   LINK homeport_gateway homeport_os)
 homeport_library(region_host
   region_host.cc region_directory.cc region_coordination.cc region_ids.cc region_fence.cc region_metrics.cc region_watch.cc store_flusher.cc shard_digester.cc
@@ -24,7 +24,7 @@ homeport_library(region_host
 homeport_test(router_test
   tests/wire_test.cc tests/gateway_test.cc tests/gateway_news_test.cc tests/gateway_arrivals_test.cc tests/gateway_strangers_test.cc
   tests/gateway_door_test.cc tests/gateway_limits_test.cc tests/gateway_fence_test.cc
-  tests/acknowledgements_test.cc tests/repeat_filter_test.cc tests/token_bucket_test.cc tests/calls_test.cc tests/client_test.cc tests/client_regions_test.cc tests/session_test.cc tests/reading_order_test.cc
+  tests/acknowledgements_test.cc tests/repeat_filter_test.cc tests/token_bucket_test.cc tests/calls_test.cc tests/client_test.cc tests/client_regions_test.cc tests/session_test.cc tests/seen_messages_test.cc tests/reading_order_test.cc
   tests/drafts_test.cc tests/follower_test.cc tests/gateway_orders_test.cc tests/record_reads_test.cc tests/handles_test.cc tests/gateway_takeovers_test.cc
   ../core/tests/messaging/world.cc
   LINK homeport_client homeport_region_host)

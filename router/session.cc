@@ -25,7 +25,9 @@ Session::Session(Client* client, SessionOptions options)
     : client_(client),
       options_(std::move(options)),
       state_(std::make_shared<State>()),
-      snapshot_(options_.snapshot) {
+      snapshot_(options_.snapshot),
+      seen_(options_.seen_max,
+            snapshot_.empty() ? std::deque<SeenMessage>() : std::exchange(options_.seen, {})) {
   state_->queued = std::exchange(options_.queued, {});
   state_->on_sent = std::exchange(options_.on_sent, {});
 }
@@ -53,11 +55,14 @@ Status Session::Work(core::Duration wait) {
 
 Status Session::Sync() {
   for (bool more = true; more;) {
-    const Result<SyncResult> page =
+    Result<SyncResult> page =
         client_->Sync(options_.user, snapshot_, options_.page, core::Duration(0), options_.device);
     if (!page.ok()) return WillPass(page.status().code()) ? Status() : page.status();
     snapshot_ = page->snapshot;
     more = page->more;
+    for (SyncedMessage& message : std::exchange(page->messages, {})) {
+      if (seen_.Admit(&message)) page->messages.push_back(std::move(message));
+    }
     if (options_.on_page) options_.on_page(*page);
   }
   state_->has_news = false;

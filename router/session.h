@@ -10,12 +10,14 @@
 //      and if queued() waits no longer than a month for its next session
 //  (2) pages come in order, each once in the life of a snapshot; the one after the other is asked
 //      for when on_page has returned, which acknowledges it: what it brought must be kept by then
+//  (3) a message that comes again after a takeover, under whatever id, is left out of its page, if
+//      it is among the last `seen_max`
 //
 // Of a user with a registered device a page also has what it sent itself, here or elsewhere: what
 // was sent here is known by the client message id that Send answered.
 //
-// For its client's thread. An application that ends keeps queued() and the last page's snapshot,
-// and gives both to the next session.
+// For its client's thread. An application that ends keeps queued(), seen() and the last page's
+// snapshot, and gives them to the next session.
 #pragma once
 
 #include <deque>
@@ -25,6 +27,7 @@
 
 #include "core/messaging/sync.h"
 #include "router/client.h"
+#include "router/seen_messages.h"
 
 namespace homeport::router {
 
@@ -41,6 +44,8 @@ struct SessionOptions {
   std::string snapshot = {};       // where it left off; empty: from the beginning
   std::deque<Outgoing> queued = {};
   size_t queued_max = 10000;
+  std::deque<SeenMessage> seen = {};  // counts only with a snapshot
+  size_t seen_max = 10000;
   core::SyncLimits page = {};
   std::function<void(const SyncResult&)> on_page = {};
   // Once for each message that leaves the queue. An error is final: it was refused.
@@ -56,6 +61,7 @@ class Session {
   Result<ClientMessageId> Send(Uin to, bool to_group, std::string body);
   const std::deque<Outgoing>& queued() const { return state_->queued; }
   const std::string& snapshot() const { return snapshot_; }
+  const std::deque<SeenMessage>& seen() const { return seen_.latest(); }
 
   // Sends, receives and calls back, for `wait` or until something has happened. While nobody can be
   // reached it may take the client's timeout, and is ok. An error does not pass by itself: kResync,
@@ -82,6 +88,7 @@ class Session {
   SessionOptions options_;
   const std::shared_ptr<State> state_;
   std::string snapshot_;
+  SeenMessages seen_;
 };
 
 }  // namespace homeport::router

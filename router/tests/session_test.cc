@@ -8,6 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "core/messaging/draft.h"
+#include "core/messaging/keys.h"
+#include "core/messaging/queries.h"
 #include "router/tests/fake_cluster.h"
 #include "router/tests/must.h"
 
@@ -263,6 +266,45 @@ TEST_F(SessionTest, WhatDoesNotPassIsAnError) {
   Session alice(client_.get(), std::move(options));
   Must(alice.Send(bob_, false, "one"));
   EXPECT_EQ(alice.Send(bob_, false, "two").status().code(), Code::kOverloaded);
+}
+
+TEST_F(SessionTest, WhatAnHeirDeliversAgainUnderAnotherIdComesOnce) {
+  const ClientMessageId id = client_->NewClientMessageId();
+  Must(client_->Send(alice_, id, bob_, false, "hello"));
+  Session bob(client_.get(), OptionsOf(bob_));
+  WorkUntil(bob, [&] { return !got_.empty(); });
+  // Bob's rows, as an heir writes them that lacked the message and was sent it again.
+  cluster_.Do([&](ThreeRegions& regions) {
+    core::MemoryStore& store = regions.world.store(kHk);
+    const core::ShardId shard = core::ShardOf(bob_, kShards);
+    const core::MastershipEpoch epoch{1, 0};
+    core::AccountInfo account = core::FindAccount(store, kShards, bob_).value();
+    account.epoch = epoch;
+    core::Draft draft(core::WallMs(regions.world.now_ms()));
+    draft.Put(core::AccountKey(shard, bob_), {epoch, core::Version(1)},
+              core::EncodeAccount(account));
+    const auto deliver = [&](uint64_t version, ClientMessageId as, const char* body) {
+      const core::Stamp place{epoch, core::Version(version)};
+      const core::Message message{MessageId(version), alice_, as, 0, body};
+      draft.Put(core::InboxKey(shard, bob_, place), place, core::EncodeInboxItem({message, {}}));
+    };
+    deliver(1, id, "hello");
+    deliver(2, ClientMessageId(id.value() + 1), "are you there?");
+    const core::StreamId stream = regions.world.StreamOf(kHk, shard);
+    core::WriteBatch batch;
+    core::ApplySummary summary;
+    ASSERT_TRUE(core::ApplyEntry(store, {stream.incarnation(), kShards}, stream,
+                                 core::AppliedSeq(store, stream) + 1, draft.Encode(), &batch,
+                                 &summary)
+                    .ok());
+    ASSERT_TRUE(store.Write(batch).ok());
+  });
+  SessionOptions options = OptionsOf(bob_);
+  options.snapshot = bob.snapshot();
+  options.seen = bob.seen();
+  Session again(client_.get(), std::move(options));
+  WorkUntil(again, [&] { return got_.size() > 1; });
+  EXPECT_EQ(got_, (std::vector<std::string>{"hello", "are you there?"}));
 }
 
 }  // namespace
