@@ -50,6 +50,7 @@ Gateway::Impl::Impl(GatewayOptions o, const core::StoreView* s, const RegionView
       sealing_key(core::SnapshotKey::FromSecret(options.config.secret)),
       rates(options.config),
       follower(FollowerOptionsOf(options, self)),
+      follow_journal(self, options.region),
       account_ids(options.config.shards),
       repeats(options.answered_max) {
   stats.errors_by_code.resize(static_cast<size_t>(core::kLastCode) + 1);
@@ -149,6 +150,7 @@ void Gateway::Tick(Instant now, GatewayOutput* out) {
   for (const Strangers::Held& held : impl_->strangers.TakeExpired(now)) held();
   impl_->ServePolls();
   impl_->TellWhatWaited();
+  impl_->SumUpFollows();
 }
 
 std::optional<Instant> Gateway::NextDeadline() const {
@@ -157,7 +159,7 @@ std::optional<Instant> Gateway::NextDeadline() const {
   const bool tells = told && impl_->region->AcceptsWrites().ok();
   std::optional<Instant> next = tells ? told : std::nullopt;
   for (const auto& due : {impl_->polls.NextDeadline(), impl_->arrivals.NextDeadline(),
-                          impl_->strangers.NextDeadline()}) {
+                          impl_->strangers.NextDeadline(), impl_->follow_journal.NextDeadline()}) {
     if (due && (!next || *due < *next)) next = due;
   }
   return next;

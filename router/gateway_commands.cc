@@ -119,6 +119,11 @@ void Gateway::OnDone(Instant now, const replicator::Done& done, GatewayOutput* o
   if (pending.told && core::IsNotNow(done.result.status.code())) {
     self.acknowledgements.NotTold(now, *pending.told);
   }
+  if (pending.follows && done.result.status.ok() && done.result.changed) {
+    const auto& [user, to] = *pending.follows;
+    self.follow_journal.Moved(now, user, self.options.config.FindRegion(to)->name);
+  }
+  if (pending.sums_up_follows) self.follow_journal.Answered(done.result.status.ok());
   if (pending.answer_of == nullptr) return;
   out->command_latencies.push_back(now - pending.since);
 
@@ -175,7 +180,13 @@ void Gateway::Impl::Follow(Uin user, Incarnation from) {
   const auto to = follower.OnWrite(now, user, from);
   if (!to || !admission.CheckTarget(*to).ok()) return;
   ++stats.followed;
-  Execute(core::MoveHome{user, *to});
+  const core::MoveHome move{user, *to};
+  Execute(move, {.follows = move});
+}
+
+void Gateway::Impl::SumUpFollows() {
+  std::optional<core::JournalRecord> record = follow_journal.TakeDue(now);
+  if (record) Execute(core::WriteJournal{std::move(*record)}, {.sums_up_follows = true});
 }
 
 }  // namespace homeport::router

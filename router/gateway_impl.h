@@ -24,6 +24,7 @@
 #include "router/admission.h"
 #include "router/arrivals.h"
 #include "router/directory.h"
+#include "router/follow_journal.h"
 #include "router/follower.h"
 #include "router/gateway.h"
 #include "router/local_reads.h"
@@ -46,6 +47,8 @@ struct PendingCommand {
   bool orders_region = false;
   std::string claimed = {};  // of a ReserveHandle: whose name it is to be
   std::optional<core::Acknowledge> told = {};
+  std::optional<core::MoveHome> follows = {};  // ordered by the follow policy
+  bool sums_up_follows = false;
 };
 
 struct Gateway::Impl {
@@ -84,6 +87,7 @@ struct Gateway::Impl {
   static std::optional<core::Uin> WriterOf(const RequestBody& request);
   // His home may follow him to where he writes from.
   void Follow(core::Uin user, core::Incarnation from);
+  void SumUpFollows();
 
   // ---- strangers
   // About whom a word is to come before a command of this sender is executed, if any; or why it is
@@ -158,6 +162,7 @@ struct Gateway::Impl {
   const core::SnapshotKey sealing_key;
   RequestRates rates;
   Follower follower;
+  FollowJournal follow_journal;
   AccountIds account_ids;
   RepeatFilter repeats;
   std::map<replicator::Ticket, PendingCommand> commands;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "router/follow_journal.h"
 #include "router/tests/three_regions.h"
 
 namespace homeport::router {
@@ -99,6 +100,37 @@ TEST(FollowerOffTest, NotesSoManyUsers) {
   Follower follower(options);
   for (uint64_t user = 1; user <= 100; ++user) follower.OnWrite(At(0), Uin(user), kThere);
   EXPECT_EQ(follower.size(), 5u);
+}
+
+TEST(FollowJournalTest, TheMovesOfAnHourAreOneRecord) {
+  FollowJournal journal(kHere, "sh");
+  EXPECT_FALSE(journal.NextDeadline());
+  journal.Moved(At(0), Uin(7), "hk");
+  const uint64_t id = journal.TakeDue(At(0)).value().id;
+  journal.Answered(true);
+  for (uint64_t user = 100; user < 200; ++user) journal.Moved(At(10), Uin(user), "ca");
+  EXPECT_FALSE(journal.TakeDue(At(999)));
+  const core::JournalRecord grown = journal.TakeDue(At(1000)).value();
+  journal.Answered(true);
+  EXPECT_TRUE(core::CheckJournal(grown).ok());
+  EXPECT_EQ(grown.id, id);
+  EXPECT_EQ(grown.counts,
+            (std::vector<core::JournalCount>{{"moved", 101}, {"to_hk", 1}, {"to_ca", 100}}));
+  EXPECT_FALSE(journal.NextDeadline());
+
+  journal.Moved(At(3'600'000), Uin(8), "hk");
+  const core::JournalRecord next = journal.TakeDue(At(3'600'000)).value();
+  EXPECT_NE(next.id, id);
+  EXPECT_EQ(next.lines, std::vector<std::string>{"user 8 to hk"});
+}
+
+TEST(FollowJournalTest, WhatCouldNotBeWrittenIsWrittenLater) {
+  FollowJournal journal(kHere, "sh");
+  journal.Moved(At(0), Uin(7), "hk");
+  const auto record = journal.TakeDue(At(0));
+  journal.Answered(false);
+  EXPECT_EQ(journal.NextDeadline(), At(1000));
+  EXPECT_EQ(journal.TakeDue(At(1000)), record);
 }
 
 }  // namespace

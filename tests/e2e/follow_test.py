@@ -34,6 +34,8 @@ def main():
             write(cluster, "alice", "hk", sent[-1])
         c.wait_for("she lives where she writes", lambda: home(cluster, "alice") == "hk")
         c.check(home(cluster, "bob") == "sh", "he writes from two regions by turns")
+        (record,) = c.wait_for("the journal has it", lambda: cluster.json("history")["history"])
+        c.check(record["kind"] == "follow" and record["counts"] == {"moved": 1, "to_hk": 1}, record)
         sent.append("alice again")
         write(cluster, "alice", "hk", sent[-1])
         c.wait_for("all that was written is with carol, once", lambda: sorted(
