@@ -1,5 +1,5 @@
-// Moves: sends users and groups of a Chat from home to home, each to wherever it happens to be
-// sent.
+// Moves: sends users and groups of a Chat, or of a list, from home to home, each to wherever it
+// happens to be sent.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -12,7 +12,8 @@ namespace homeport::replicator {
 
 class Moves {
  public:
-  Moves(World* world, const Chat* chat) : world_(*world), chat_(*chat) {}
+  Moves(World* world, const Chat* chat) : world_(*world), chat_(chat) {}
+  Moves(World* world, std::vector<Uin> uins) : world_(*world), uins_(std::move(uins)) {}
 
   void Schedule(Instant until) {
     if (world_.now() >= until) return;
@@ -24,10 +25,14 @@ class Moves {
   bool Done() const { return answered_ == asked_; }
 
  private:
+  Uin Pick() {
+    if (chat_ == nullptr) return uins_[world_.Random(uins_.size())];
+    const size_t people = chat_->people().size();
+    const size_t who = world_.Random(people + chat_->groups().size());
+    return who < people ? chat_->people()[who].uin : chat_->groups()[who - people].uin;
+  }
   void MoveOne() {
-    const size_t people = chat_.people().size();
-    const size_t who = world_.Random(people + chat_.groups().size());
-    const Uin uin = who < people ? chat_.people()[who].uin : chat_.groups()[who - people].uin;
+    const Uin uin = Pick();
     const size_t asks = world_.Random(world_.regions());
     const size_t to = world_.Random(world_.regions());
     ++asked_;
@@ -42,7 +47,8 @@ class Moves {
   }
 
   World& world_;
-  const Chat& chat_;
+  const Chat* const chat_ = nullptr;
+  const std::vector<Uin> uins_;
   uint64_t asked_ = 0;
   uint64_t answered_ = 0;
   uint64_t moved_ = 0;

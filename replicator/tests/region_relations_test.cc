@@ -15,6 +15,9 @@
 #include "core/messaging/rows.h"
 #include "core/messaging/user_rows.h"
 #include "replicator/tests/chat.h"
+#include "replicator/tests/moves.h"
+#include "replicator/tests/recallers.h"
+#include "replicator/tests/record_writers.h"
 #include "replicator/tests/world.h"
 
 namespace homeport::replicator {
@@ -59,6 +62,18 @@ class Relations {
     }
   }
   size_t friends() const { return friends_; }
+  std::vector<Uin> users() const {
+    std::vector<Uin> uins;
+    for (const Person& person : people_) uins.push_back(person.uin);
+    return uins;
+  }
+  // Users and groups, which may move from now on: then only their places tell the order of events.
+  std::vector<Uin> AllowMoves() {
+    moves_ = true;
+    std::vector<Uin> uins = users();
+    for (const Group& group : groups_) uins.push_back(group.uin);
+    return uins;
+  }
 
  private:
   struct Person {
@@ -190,7 +205,9 @@ class Relations {
         expected.emplace_back(event.kind, of_somebody ? people_[event.subject].uin : Uin());
       }
       std::vector<std::pair<GroupEventKind, Uin>> got;
-      for (const core::SyncMessage& message : Inbox(world_, region, people_[i].uin)) {
+      std::vector<core::SyncMessage> inbox = Inbox(world_, region, people_[i].uin);
+      if (moves_) std::ranges::sort(inbox, {}, &core::SyncMessage::group_seq);
+      for (const core::SyncMessage& message : inbox) {
         if (message.group != group.uin || message.event.kind == GroupEventKind::kCreated) continue;
         got.emplace_back(message.event.kind, message.event.subject);
       }
@@ -201,6 +218,7 @@ class Relations {
   World& world_;
   std::vector<Person> people_;
   std::vector<Group> groups_;
+  bool moves_ = false;
   uint64_t ids_ = 0;
   size_t under_way_ = 0;
   mutable size_t friends_ = 0;  // seen by Check
@@ -223,6 +241,42 @@ TEST(RegionRelationsTest, BothSidesAgreeAndEventsComeOnceWhateverHappens) {
     friends += relations.friends();
   });
   EXPECT_GT(friends, 0u) << "or nothing much was tried";
+}
+
+TEST(RegionRelationsTest, ContactsRecallsAndRecordsHoldWhileAllMove) {
+  uint64_t moved = 0, friends = 0, recalled = 0, written = 0;
+  RunSeeds(10, [&](uint64_t seed) {
+    World world(RandomWorld(seed));
+    Relations relations(&world);
+    Moves moves(&world, relations.AllowMoves());
+    Recallers recallers(&world);
+    RecordWriters writers(&world);
+    const Instant until = world.now() + seconds(6);
+    relations.Start(12);
+    recallers.Start(relations.users(), until);
+    writers.Start(relations.users(), until);
+    moves.Schedule(until);
+    ScheduleFaults(&world, until);
+    world.RunFor(seconds(7));
+    world.StopChaos();
+    const auto done = [&] {
+      return relations.Done() && moves.Done() && recallers.Done() && writers.Done();
+    };
+    ASSERT_TRUE(world.RunUntil(done, seconds(600)));
+    ASSERT_TRUE(world.RunToRest(seconds(180))) << "comes to rest";
+    EXPECT_EQ(DigestDifference(world), "");
+    EXPECT_EQ(world.stops(), std::vector<std::string>());
+    EXPECT_EQ(world.violations(), std::vector<std::string>());
+    relations.Check();
+    recallers.Check(0);
+    writers.Check(0, true);
+    EXPECT_EQ(writers.conflicts(), 0u);
+    moved += moves.moved();
+    friends += relations.friends();
+    recalled += recallers.recalled();
+    written += writers.written();
+  });
+  EXPECT_GT(std::min({moved, friends, recalled, written}), 0u) << "or nothing much was tried";
 }
 
 }  // namespace
