@@ -123,10 +123,13 @@ class Conflicts {
     }
   }
 
-  // When the present value was written; nullopt: it is deleted, which keeps no time, or was written
-  // by an older version.
+  // When the present value was written, or deleted; nullopt: by a version that kept no time.
   std::optional<int64_t> NewWrittenAt(const ListedConflict& one) {
-    if (!one.now || one.now->deleted) return std::nullopt;
+    if (!one.now) return std::nullopt;
+    if (one.now->deleted) {
+      if (one.now->value.size() != sizeof(uint64_t)) return std::nullopt;
+      return static_cast<int64_t>(core::DecodeNumber(one.now->value));
+    }
     switch (core::TableOf(one.row)) {
       case core::Table::kRecord: {
         const auto record = core::DecodeRecord(one.now->value);

@@ -4,6 +4,7 @@
 
 #include "core/check.h"
 #include "core/codec.h"
+#include "core/messaging/keys.h"
 #include "core/messaging/row_codec.h"
 
 namespace homeport::core {
@@ -38,7 +39,11 @@ void Draft::Put(std::string key, const Stamp& stamp, std::string value) {
 }
 
 void Draft::Delete(std::string key, const Stamp& stamp) {
-  AddRow({std::move(key), stamp, true, {}});
+  // What may come into conflict keeps the time, for who has to decide.
+  const std::optional<Table> table = ReplicatedTableOf(key);
+  const bool is_dated = table == Table::kRecord || table == Table::kMember;
+  AddRow({std::move(key), stamp, true,
+          is_dated ? EncodeNumber(static_cast<uint64_t>(now_.count())) : std::string()});
 }
 
 void Draft::Fanout(std::string item, MastershipEpoch epoch, std::vector<Uin> users,
