@@ -23,7 +23,8 @@ void TailReader::ReadFrom(Instant now, Seq from, Outbox* out) {
 void TailReader::GoOn(Instant now, Outbox* out) {
   const std::optional<Seq> gap = reader_.gap();
   if (!gap.has_value() || !empty()) return;
-  // The dead region went on for so long that it gave up whoever lacked these.
+  // The dead region went on for so long that it gave up whoever lacked these. It says again, at
+  // the end of the stream, what they held (core/messaging/restate.h).
   out->Warn("tail_trimmed", fmt::format("stream={} first={}", stream_, *gap));
   reader_.Start(now, *gap, out);
 }

@@ -18,7 +18,7 @@ homeport_library(client
 homeport_library(region_host
   region_host.cc region_directory.cc region_coordination.cc region_ids.cc region_fence.cc region_metrics.cc region_watch.cc store_flusher.cc shard_digester.cc
   neighbours.cc pulse.cc region_groups.cc region_queues.cc bootstrap.cc snapshot_lender.cc
-  region_takeovers.cc relay_fetcher.cc tail_host.cc known_elsewhere.cc
+  region_takeovers.cc relay_fetcher.cc tail_host.cc trimmed_tail.cc known_elsewhere.cc
   LINK homeport_gateway homeport_front homeport_relay homeport_coordination_os homeport_os)
 # Regions for the gateway's tests come from those of the messaging core.
 homeport_test(router_test

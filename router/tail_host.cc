@@ -11,6 +11,7 @@
 
 #include "coordination/blocking.h"
 #include "coordination/registry.h"
+#include "coordination/takeover_registry.h"
 #include "core/clock.h"
 #include "core/files.h"
 #include "core/http.h"
@@ -21,6 +22,7 @@
 #include "quorum_queue/queue_writer.h"
 #include "router/pulse.h"
 #include "router/region_directory.h"
+#include "router/trimmed_tail.h"
 
 namespace homeport::router {
 
@@ -35,10 +37,8 @@ constexpr core::Duration kOpenWithin = std::chrono::seconds(5);
 constexpr std::chrono::milliseconds kLookedAtEvery{100};
 
 // Numbers above all that the region, or a command that closed its streams, ever had.
-Status ReserveAbove(core::Context& context, const core::ClusterConfig& config,
-                    const core::RegionConfig& region, qq::LocalGrantStore* grants) {
-  ASSIGN_OR_RETURN(auto client, coordination::OpenCoordination(context, config));
-  coordination::BlockingStore store(std::move(client));
+Status ReserveAbove(coordination::BlockingStore& store, const core::RegionConfig& region,
+                    qq::LocalGrantStore* grants) {
   coordination::ReserveEpochs reserve(region.incarnation,
                                       std::max(grants->counter(), grants->reserved_through()),
                                       coordination::NewToken());
@@ -46,13 +46,25 @@ Status ReserveAbove(core::Context& context, const core::ClusterConfig& config,
   return grants->Reserve(reserve.first(), reserve.last());
 }
 
-Result<std::unique_ptr<qq::LocalGrantStore>> OpenGrants(core::Context& context,
+Result<std::unique_ptr<qq::LocalGrantStore>> OpenGrants(coordination::BlockingStore& store,
                                                         const core::ClusterConfig& config,
                                                         const core::RegionConfig& region) {
   const std::string dir = config.DirectoryOf(region);
   ASSIGN_OR_RETURN(auto grants, qq::LocalGrantStore::Open(dir + "/GRANTS", region.incarnation));
-  RETURN_IF_ERROR(ReserveAbove(context, config, region, grants.get()));
+  RETURN_IF_ERROR(ReserveAbove(store, region, grants.get()));
   return grants;
+}
+
+// A region from an old copy ends before anybody has taken it over.
+Result<core::Takeover> DeathOf(coordination::BlockingStore& store,
+                               const core::RegionConfig& region) {
+  const coordination::Get get{std::string(coordination::kTakeoversKey)};
+  ASSIGN_OR_RETURN(const auto found, store.AskFor<coordination::Rows>(get, kStoreTimeout));
+  for (const auto& row : found.rows) {
+    ASSIGN_OR_RETURN(const auto record, coordination::DecodeTakeoverRecord(row.value));
+    if (const auto* death = record.state.committed.DeathOf(region.incarnation)) return *death;
+  }
+  return Status::Unavailable("it is not taken over yet");
 }
 
 // A writer counts the groups of its grant; their ids name them elsewhere.
@@ -73,7 +85,9 @@ class TailHost {
 
   Status Run(const std::string& why, const std::atomic<bool>& stop) {
     ASSIGN_OR_RETURN(const auto lock, core::DirectoryLock::Take(config_.DirectoryOf(region_)));
-    ASSIGN_OR_RETURN(grants_, OpenGrants(context_, config_, region_));
+    ASSIGN_OR_RETURN(auto client, coordination::OpenCoordination(context_, config_));
+    store_ = std::make_unique<coordination::BlockingStore>(std::move(client));
+    ASSIGN_OR_RETURN(grants_, OpenGrants(*store_, config_, region_));
     ASSIGN_OR_RETURN(const auto http, core::HttpServer::Start(
                                           region_.http, registry_, [] { return core::Health{}; },
                                           [&] {
@@ -81,31 +95,36 @@ class TailHost {
                                           }));
     RETURN_IF_ERROR(StartKeeper());
     core::LogWarn("region_is_dead", {{"region", region_.name}, {"why", why}});
-    std::vector<std::unique_ptr<qq::QueueWriter>> writers;
     while (!stop) {
       for (const qq::KeeperNews& news : keeper_->TakeNews()) {
         if (!std::holds_alternative<qq::Regrouped>(news)) continue;
         return Status::Unavailable("its groups have changed: its streams are closed anew");
       }
-      if (writers.size() == config_.shards) {
-        std::this_thread::sleep_for(kLookedAtEvery);
-        continue;
-      }
-      auto writer = Close(core::ShardId(static_cast<uint16_t>(writers.size())));
-      if (writer.ok()) {
-        writers.push_back(std::move(writer).value());
-        if (writers.size() == config_.shards)
-          core::LogInfo("tail_given_out", {{"region", region_.name}});
-      } else if (writer.status().message() != trouble_) {
-        trouble_ = writer.status().message();
+      const Status done = is_given_out_ ? Status() : TakeStep(stop);
+      if (!done.ok() && done.message() != trouble_) {
+        trouble_ = done.message();
         core::LogWarn("tail_not_closed", {{"region", region_.name}, {"why", trouble_}});
       }
-      if (!writer.ok()) std::this_thread::sleep_for(kLookedAtEvery);
+      if (is_given_out_ || !done.ok()) std::this_thread::sleep_for(kLookedAtEvery);
     }
     return {};
   }
 
  private:
+  // Closes the next stream; when all are, makes up for what they have trimmed.
+  Status TakeStep(const std::atomic<bool>& stop) {
+    if (closed_.size() < config_.shards) {
+      return Close(core::ShardId(static_cast<uint16_t>(closed_.size())));
+    }
+    ASSIGN_OR_RETURN(const core::Takeover death, DeathOf(*store_, region_));
+    for (const ClosedStream& stream : closed_) {
+      RETURN_IF_ERROR(RestateIfTrimmed(context_, config_, stream, death, stop));
+    }
+    is_given_out_ = true;
+    core::LogInfo("tail_given_out", {{"region", region_.name}});
+    return {};
+  }
+
   Status StartKeeper() {
     qq::QueueKeeperOptions options = KeeperOptionsOf(config_, region_);
     ASSIGN_OR_RETURN(options.grant, grants_->TakeGrant());
@@ -115,13 +134,15 @@ class TailHost {
     return {};
   }
 
-  Result<std::unique_ptr<qq::QueueWriter>> Close(core::ShardId shard) {
+  Status Close(core::ShardId shard) {
     qq::QueueWriterOptions options;
     options.writer.stream = {region_.incarnation, shard};
     ASSIGN_OR_RETURN(const std::vector<qq::Group> groups, grants_->Groups());
     ASSIGN_OR_RETURN(options.replicas, ReplicasOfWriter(region_, groups));
     options.open_within = kOpenWithin;
-    return qq::QueueWriter::Open(context_, std::move(options), grants_.get());
+    ASSIGN_OR_RETURN(auto writer, qq::QueueWriter::Open(context_, options, grants_.get()));
+    closed_.push_back({options.writer.stream, std::move(options.replicas), std::move(writer)});
+    return {};
   }
 
   core::Context& context_;
@@ -130,6 +151,9 @@ class TailHost {
   const std::shared_ptr<prometheus::Registry> registry_ = std::make_shared<prometheus::Registry>();
   std::unique_ptr<qq::LocalGrantStore> grants_;  // outlives the keeper
   std::unique_ptr<qq::QueueKeeper> keeper_;
+  std::unique_ptr<coordination::BlockingStore> store_;
+  std::vector<ClosedStream> closed_;  // by shard
+  bool is_given_out_ = false;
   std::string trouble_;  // as it was logged last
 };
 

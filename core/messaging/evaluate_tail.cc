@@ -371,9 +371,12 @@ void Evaluator::Impl::PutNext(std::string key, Uin owner, std::string value) {
 
 void Evaluator::Impl::AddConflict(Uin owner, const TailRow& row, const TailNews& news) {
   if (options.messaging.takeover_bug == PlantedTakeoverBug::kConflictDropped) return;
-  PutNext(
-      ConflictKey(shard(), owner, row.key, news.takeover), owner,
-      EncodeConflict({news.takeover, news.written_at.count(), row.deleted, row.value, row.stamp}));
+  // An entry that was restated is younger than what it says.
+  const bool is_record = TableOf(row.key) == Table::kRecord && !row.deleted;
+  const auto record = is_record ? DecodeRecord(row.value) : std::nullopt;
+  const int64_t at_ms = record.has_value() ? record->changed_at_ms : news.written_at.count();
+  PutNext(ConflictKey(shard(), owner, row.key, news.takeover), owner,
+          EncodeConflict({news.takeover, at_ms, row.deleted, row.value, row.stamp}));
 }
 
 // ---- what is never in conflict
@@ -428,6 +431,7 @@ void Evaluator::Impl::TakeDevice(Uin user, const TailRow& row, const TailNews& n
     std::erase_if(Count(user).devices, [&](const auto& one) { return one.number == number; });
     return Delete(row.key, {view.ResidenceOf(user).at.epoch, NextAccountVersion(user)});
   }
+  if (!is_free) return;  // it was removed since
   const auto device = DecodeDevice(row.value);
   if (is_there || !device.has_value() || counters.devices.size() >= kDevicesMax) return;
   for (const DevicePosition& one : counters.devices) {

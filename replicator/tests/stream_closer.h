@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <string>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -20,9 +21,12 @@ class StreamCloser {
  public:
   using Send = std::function<void(SendToQueue)>;
 
-  // One grant per shard. `send` outlives it.
-  StreamCloser(Incarnation region, std::vector<quorum_queue::Grant> grants, Send send)
-      : region_(region), send_(std::move(send)) {
+  using Entries = std::map<StreamId, std::vector<std::string>>;
+
+  // One grant per shard. `restated` is appended to the streams. `send` outlives it.
+  StreamCloser(Incarnation region, std::vector<quorum_queue::Grant> grants, Entries restated,
+               Send send)
+      : region_(region), restated_(std::move(restated)), send_(std::move(send)) {
     for (uint16_t shard = 0; shard < grants.size(); ++shard) {
       quorum_queue::WriterOptions options;
       options.stream = {region, ShardId(shard)};
@@ -65,11 +69,16 @@ class StreamCloser {
         send_({region_, replicas_.NumberOf(send->to), std::move(send->request)});
       } else if (const auto* opened = std::get_if<quorum_queue::OpenedEffect>(&effect)) {
         ends_[stream] = opened->open;
+        for (std::string& entry : restated_[stream]) {
+          ends_[stream] = writer->Submit(std::move(entry)).value();
+          Step(now, stream, writer, quorum_queue::WriterFlush{});
+        }
       }
     }
   }
 
   const Incarnation region_;
+  Entries restated_;
   const Send send_;
   RegionReplicas replicas_;
   std::map<StreamId, std::unique_ptr<quorum_queue::Writer>> writers_;

@@ -10,6 +10,7 @@
 #include "core/messaging/intents.h"
 #include "core/messaging/keys.h"
 #include "core/messaging/queries.h"
+#include "core/messaging/restate.h"
 #include "core/messaging/rows.h"
 #include "core/messaging/sync.h"
 #include "quorum_queue/codec.h"
@@ -418,9 +419,28 @@ void World::GiveOutTail(size_t region) {
   std::vector<qq::Grant> grants;
   for (uint16_t shard = 0; shard < options_.shards; ++shard) grants.push_back(NextGrant(region));
   node.closer = std::make_unique<StreamCloser>(
-      incarnation(region), std::move(grants),
+      incarnation(region), std::move(grants), RestateTrimmed(region),
       [this, region](SendToQueue send) { SendToReplica(region, std::move(send)); });
   TickCloser(region);
+}
+
+// As router/trimmed_tail.h, but of the store as the crash has left it.
+StreamCloser::Entries World::RestateTrimmed(size_t at) const {
+  const core::Takeover& death = *takeovers_.DeathOf(incarnation(at));
+  StreamCloser::Entries entries;
+  for (const auto& replica : nodes_[at].replicas) {
+    for (const auto& held : replica->Status().streams) {
+      if (held.trimmed <= death.CutOf(held.stream) || entries.contains(held.stream)) continue;
+      const auto append = [&](std::string entry) {
+        entries[held.stream].push_back(std::move(entry));
+        return core::Status();
+      };
+      const core::Status said =
+          core::Restate(nodes_[at].store, shards(), held.stream, death, WallOf(at), append);
+      CHECK(said.ok(), "nothing is refused", said);
+    }
+  }
+  return entries;
 }
 
 void World::TickCloser(size_t at) {

@@ -232,6 +232,7 @@ class World {
   void Carry(size_t at, std::vector<RegionEffect> effects);
   void SendToReplica(size_t from, SendToQueue send);
   void AskRelay(size_t from, const FetchRelay& fetch);
+  StreamCloser::Entries RestateTrimmed(size_t at) const;
   void TickCloser(size_t at);
   bool TailsAreRead(size_t heir) const;
   void SendAnswers(size_t region, size_t replica, std::vector<SimReplica::Out> out);

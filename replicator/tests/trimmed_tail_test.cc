@@ -1,0 +1,182 @@
+// Regions that are cut off for longer than the retention time, and then taken over: nothing that
+// they acknowledged is dropped (docs/return.md, "A tail that was trimmed").
+#include "core/messaging/conflicts.h"
+#include "core/messaging/handles.h"
+#include "core/messaging/keys.h"
+#include "core/messaging/records.h"
+#include "core/messaging/user_rows.h"
+#include "replicator/tests/chat.h"
+#include "replicator/tests/failovers.h"
+
+namespace homeport::replicator {
+namespace {
+
+constexpr size_t kHeir = 2;
+
+WorldOptions Trimming(uint64_t seed) {
+  WorldOptions options;
+  options.seed = seed;
+  options.region.flush_every = milliseconds(500);
+  options.region.retention_time = seconds(5);
+  options.region.takeover = {milliseconds(150), seconds(2), milliseconds(300)};
+  options.region.messaging.handles.born_in = 3;
+  return options;
+}
+
+// The `dead` see one another, and nobody else.
+class LongCut {
+ public:
+  explicit LongCut(std::vector<size_t> dead, uint64_t seed = 1)
+      : world(Trimming(seed)), dead_(std::move(dead)), failovers_(&world) {}
+
+  void CutOff() {
+    ASSERT_TRUE(world.RunToRest(seconds(60)));
+    for (size_t region = 0; region < world.regions(); ++region) world.GiveUp(region);
+    SetCut(true);
+  }
+  void TakeOverMuchLater() {
+    for (int second = 0; second < 20; ++second) {  // an idle region gives nobody up
+      Put(0, "time", std::to_string(second));
+      world.RunFor(seconds(1));
+    }
+    for (const size_t region : dead_) world.Kill(region);
+    ASSERT_TRUE(failovers_.Begin(dead_, kHeir));
+    const auto is_known = [&] { return world.region(kHeir).Status().takeover.known == 1; };
+    ASSERT_TRUE(world.RunUntil(is_known, seconds(60)));
+  }
+  void ComeBack() {
+    SetCut(false);
+    for (const size_t region : dead_) world.GiveOutTail(region);
+    ASSERT_TRUE(world.RunToRest(seconds(120)));
+    EXPECT_EQ(world.notes().contains("tail_trimmed"), dead_.size() > 1);
+  }
+
+  core::CommandResult Do(size_t region, core::Command command) {
+    core::CommandResult result = world.Must(region, std::move(command));
+    EXPECT_TRUE(result.status.ok()) << result.status;
+    return result;
+  }
+  void Put(size_t region, const std::string& key, const std::string& value) {
+    Do(region, core::PutRecord{alice, "notes", key, value});
+  }
+  std::string Record(const std::string& key) {
+    const auto read = core::ReadRecord(rows(), world.shards(), alice, "notes", key);
+    return read.ok() && read->record.has_value() ? read->record->value : "(none)";
+  }
+  std::vector<core::ListedConflict> Conflicts() {
+    std::optional<core::ConflictPlace> next;
+    return core::ListConflicts(rows(), world.shards(), {}, &next);
+  }
+  const core::StoreView& rows() const { return world.rows(kHeir); }
+
+  World world;
+  const Uin alice = world.MustCreate(0, AccountKind::kUser, "alice");
+  const Uin bob = world.MustCreate(kHeir, AccountKind::kUser, "bob");
+
+ private:
+  void SetCut(bool cut) {
+    for (const size_t region : dead_) {
+      for (size_t other = dead_.size(); other <= kHeir; ++other) world.SetCut(region, other, cut);
+    }
+  }
+
+  const std::vector<size_t> dead_;
+  Failovers failovers_;
+};
+
+TEST(TrimmedTailTest, ARegionThatIsCutOffAloneTrimsNothingOfIt) {
+  LongCut scene({0});
+  scene.CutOff();
+  scene.Put(0, "one", "old");
+  scene.TakeOverMuchLater();
+  scene.ComeBack();
+  EXPECT_EQ(scene.Record("one"), "old");
+}
+
+TEST(TrimmedTailTest, RecordsAreTakenOrInConflict) {
+  LongCut scene({0, 1});
+  for (const char* key : {"same", "changed", "deleted", "both"}) scene.Put(0, key, "before");
+  scene.CutOff();
+  for (const char* key : {"changed", "added", "both"}) scene.Put(0, key, "old");
+  scene.Do(0, core::DeleteRecord{scene.alice, "notes", "deleted"});
+  scene.TakeOverMuchLater();
+  scene.Put(kHeir, "both", "new");
+  scene.ComeBack();
+  EXPECT_EQ(scene.Record("same"), "before");
+  EXPECT_EQ(scene.Record("changed"), "old");
+  EXPECT_EQ(scene.Record("added"), "old");
+  EXPECT_EQ(scene.Record("deleted"), "(none)");
+  EXPECT_EQ(scene.Record("both"), "new");
+  ASSERT_EQ(scene.Conflicts().size(), 1u);
+  EXPECT_EQ(core::DecodeRecord(scene.Conflicts()[0].old.value)->value, "old");
+}
+
+TEST(TrimmedTailTest, AccountsProfilesContactsAndNamesComeBack) {
+  LongCut scene({0, 1});
+  const uint16_t shards = scene.world.shards();
+  const Uin partition = core::PartitionOfHandle("harbour", Trimming(1).region.messaging.handles);
+  const uint64_t claim = scene.Do(0, core::ReserveHandle{partition, scene.alice, "harbour"}).number;
+  scene.Do(kHeir, core::AskContact{scene.bob, scene.alice, "hello"});
+  scene.CutOff();
+  const Uin carol = scene.world.MustCreate(0, AccountKind::kUser, "carol");
+  scene.Do(0, core::TakeHandle{scene.alice, "harbour", claim});
+  scene.Do(0, core::SetProfile{scene.alice, {{"city", "Suzhou"}}});
+  scene.Do(0, core::RemarkContact{scene.alice, scene.bob, "Bob of ca"});
+  scene.Do(0, core::AskContact{scene.alice, scene.bob, "yes"});
+  scene.Do(0, core::MoveHome{scene.alice, scene.world.incarnation(1)});
+  scene.TakeOverMuchLater();
+  scene.ComeBack();
+  EXPECT_TRUE(scene.Conflicts().empty());
+  EXPECT_EQ(scene.world.ServingRegions(carol), std::vector{kHeir});
+  EXPECT_TRUE(core::HandlesOf(scene.rows(), shards, scene.alice).Has("harbour"));
+  EXPECT_EQ(core::FindAccount(scene.rows(), shards, scene.alice)->fields,
+            (std::vector<core::ProfileField>{{"city", "Suzhou"}}));
+  const auto contact = [&](Uin user, Uin peer) {
+    const std::string key = core::ContactKey(core::ShardOf(user, shards), user, peer);
+    return core::DecodeContact(core::ReadLive(scene.rows(), key).value()).value();
+  };
+  EXPECT_EQ(contact(scene.alice, scene.bob).remark, "Bob of ca");
+  EXPECT_EQ(contact(scene.bob, scene.alice).relation(), core::Relation::kFriends);
+}
+
+TEST(TrimmedTailTest, WhatWasRemovedOrTakenBackDoesNotRise) {
+  LongCut scene({0, 1});
+  const auto phone = scene.Do(0, core::RegisterDevice{scene.alice, 11, "phone"}).device;
+  const core::ClientMessageId first(1), second(2);
+  scene.Do(0, core::SendMessage{scene.alice, first, scene.bob, false, "oops"});
+  scene.CutOff();
+  scene.Do(0, core::SendMessage{scene.alice, second, scene.bob, false, "oops"});
+  for (const auto id : {first, second}) scene.Do(0, core::RecallMessage{scene.alice, id});
+  scene.TakeOverMuchLater();
+  scene.Do(kHeir, core::RemoveDevice{scene.alice, phone});
+  scene.ComeBack();
+  const ShardId shard = core::ShardOf(scene.alice, scene.world.shards());
+  EXPECT_EQ(core::ReadCounters(scene.rows(), shard, scene.alice).counters.Find(phone), nullptr);
+  for (const auto& message : Inbox(scene.world, kHeir, scene.bob)) EXPECT_EQ(message.body, "");
+}
+
+TEST(TrimmedTailTest, EachMessageComesOnce) {
+  RunSeeds(4, [](uint64_t seed) {
+    LongCut scene({0, 1}, seed);
+    Chat chat(&scene.world);
+    chat.AllowMoves();
+    chat.CreatePeople(2);
+    chat.CreateGroups();
+    const auto talk = [&] {
+      chat.StartSending(10);
+      ASSERT_TRUE(scene.world.RunUntil([&] { return chat.Done(); }, seconds(60)));
+    };
+    talk();
+    scene.CutOff();
+    talk();
+    scene.world.At(seconds(19), [&] { chat.StartSending(3); });  // too late to be trimmed
+    scene.TakeOverMuchLater();
+    talk();
+    scene.ComeBack();
+    chat.Check(kHeir);
+    EXPECT_TRUE(scene.Conflicts().empty());
+  });
+}
+
+}  // namespace
+}  // namespace homeport::replicator
