@@ -61,6 +61,10 @@ upgrade-test: build  ## A rolling upgrade from an earlier commit's programs, und
 	@scripts/build-commit.sh $(FROM) build-from
 	@python3 tests/scenarios/run.py --upgrade-from build-from/bin docker/scenarios/rolling_restart.toml
 
+.PHONY: runbooks
+runbooks: build  ## The runbooks of docs/operations.md, by hand, as over several machines
+	@HOMEPORT_BIN=$(CURDIR)/build/bin python3 -B tests/e2e/runbooks.py
+
 # Where root is needed: an engine, and containers' addresses.
 ENGINE = docker/engine.sh
 COMPOSE = docker-compose -p homeport -f docker/compose.yaml

@@ -1,0 +1,259 @@
+"""The runbooks of docs/operations.md, step by step and by hand, as over several machines: `make runbooks`, or with
+the names of some. Each begins with a new cluster."""
+
+import os
+import re
+import shutil
+import sys
+import time
+
+import cluster as c
+from machines import COORDINATOR, Machines
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "scenarios"))
+import next_life  # noqa: E402
+
+REGIONS = ("sh", "hk", "ca")
+
+
+def lives(m, user, region):
+    def is_there():
+        shown = m.json("user", "show", user, "--via", region)
+        return shown["home"] == region and "moving" not in shown
+    c.wait_for(f"{user} lives in {region}", is_there)
+
+
+def talks(m):
+    words = os.urandom(8).hex()
+    m.run("send", "--from", "alice", "--to", "bob", words, "--via", "hk")
+    c.wait_for("bob has it once", lambda: m.says("sync", "bob", "--via", "hk").count(words) == 1)
+
+
+def table_of(m, region):
+    return re.search(rf'(?ms)^\[\[region\]\]\nname = "{region}"\n.*?(?=^\[\[region\]\]|\Z)', m.text)[0]
+
+
+def moving_users(m):
+    m.run("group", "create", "club", "--home", "sh")
+    m.run("user", "migrate", "alice", "--to", "hk")
+    m.run("user", "migrate", "--from", "sh", "--fraction", 0.1, "--to", "hk", "--rate", "200/s")
+    m.run("user", "migrate", "--from", "sh", "--groups", "--to", "hk")
+    lives(m, "alice", "hk")
+
+
+def upgrading(m):
+    for region in REGIONS:
+        for replica in (1, 2, 3):
+            m.restart(region, replica)
+            c.wait_for("it is whole", lambda: "every replica has all" in m.says("queue", "status", "--region", region))
+        m.restart(region)
+        m.await_ready(region)
+    m.stop(COORDINATOR)
+    m.launch(COORDINATOR, "--role", "coordinator")
+    m.run("coordination", "status")
+
+
+def maintenance(m):
+    m.run("region", "drain", "sh", "--to", "hk,ca")
+    c.check(not re.search(r"\bsh\b", m.says("user", "list") + m.says("group", "list")), "nobody is left")
+    m.await_status("ready, drained")
+    m.stop_region("sh")
+    talks(m)
+    m.start_region("sh")
+    m.await_status("ready, drained")
+    m.run("region", "undrain", "sh")
+    m.run("region", "refill", "sh")
+    lives(m, "alice", "sh")
+    c.check("drain" in m.says("history", "show", 1), "the account")
+
+
+def adding_a_region(m):
+    m.text += "\n" + m.elsewhere(table_of(m, "ca")).replace('"ca"', '"tk"').replace("incarnation = 3", "incarnation = 5")
+    m.make("tk", "sh")
+    m.start_region("tk")
+    for region in REGIONS:
+        m.restart(region)
+        m.await_ready(region)
+    m.await_ready("tk")
+    m.run("user", "migrate", "--from", "sh", "--fraction", 1, "--to", "tk")
+    lives(m, "alice", "tk")
+
+
+def take_over(m, region, *more):
+    m.run("coordination", "status")
+    m.run("region", "failover", "plan", region, "--to", "hk", *more)
+    m.run("region", "failover", "apply", region, "--to", "hk", f"--confirm={region}", *more)
+    m.run("region", "failover", "verify", region)
+
+
+def rejoin(m, region):
+    m.stop(m.machine(region))
+    m.text, former = next_life.begin(m.text, region, m.elsewhere)
+    m.start_one(former)
+    m.make(region, "hk")
+    m.start_region(region)
+    for other in REGIONS:
+        if other != region:
+            m.restart(other)
+            m.await_ready(other)
+    done = m.json("region", "rejoin", region, "--wait", 20)
+    c.check(done["former"] == former and done["left"] == 0, done)
+    c.check(m.json("conflict", "list")["conflicts"] == [], "no conflict")
+    m.run("region", "failback", region)
+    return former
+
+
+def dead_and_back(m):
+    m.stop_region("sh", kill=True)
+    take_over(m, "sh")
+    talks(m)
+    c.check("counts up to entry" in m.says("history", "show", 1, "--via", "hk"), "the account")
+    m.start_region("sh")
+    m.await_log("sh", "tail_given_out")
+    former = rejoin(m, "sh")
+    lives(m, "alice", "sh")
+    m.await_status(f"all that only {former} had is read")
+    m.stop_region(former)
+
+
+def daemons_disk_is_lost(m):
+    m.stop(m.machine("sh"), kill=True)
+    shutil.rmtree(m.place(m.machine("sh")))
+    m.start_one("sh")
+    m.await_log("sh", "is the disk mounted")
+    take_over(m, "sh")
+    rejoin(m, "sh")
+    lives(m, "alice", "sh")
+
+
+def write_past_retention(m):
+    for _ in range(40):
+        m.run("send", "--from", "alice", "--to", "alice", os.urandom(30_000).hex(), "--via", "sh")
+    m.await_status("NEEDS BOOTSTRAP")
+
+
+def needs_a_bootstrap(m):
+    m.stop_region("ca")
+    write_past_retention(m)
+    m.start_region("ca")
+    m.await_status("ca NEEDS BOOTSTRAP: it has")
+    take_over(m, "ca")
+    rejoin(m, "ca")
+    lives(m, "carol", "ca")
+
+
+def heir_was_left_behind(m):
+    """sh and ca trim what hk lacks, and die."""
+    m.stop_region("hk")
+    m.run("record", "put", "alice", "notes", "one", "trimmed", "--via", "sh")
+    for to in ("bob", "carol"):
+        m.run("send", "--from", "alice", "--to", to, "trimmed", "--via", "sh")
+    write_past_retention(m)
+    m.run("record", "put", "alice", "notes", "two", "the last", "--via", "sh")
+    for region in ("sh", "ca"):
+        m.stop_region(region, kill=True)
+    m.start_region("hk")
+    m.await_ready("hk")
+    take_over(m, "sh", "--also-dead", "ca")
+    for region in ("sh", "ca"):
+        m.start_region(region)
+        m.await_log(region, "tail_given_out")
+    m.await_log("hk", "tail_trimmed")
+    m.await_status("all that only sh had is read")
+    for key, value in (("one", "trimmed"), ("two", "the last")):
+        c.wait_for(f"record {key}", lambda: value in m.says("record", "get", "alice", "notes", key, "--via", "hk"), 10)
+    for user in ("bob", "carol"):
+        c.wait_for(f"{user} has it once", lambda: m.says("sync", user, "--via", "hk").count("trimmed") == 1)
+
+
+def trouble_in_the_network(m):
+    m.run("region", "block", "hk")
+    m.await_status("BLOCKED")
+    c.check("UNAVAILABLE" in m.says("send", "--from", "bob", "--to", "alice", "hello", "--timeout", 1), "he is told")
+    m.run("region", "unblock", "hk")
+    m.run("region", "drain", "hk", "--to", "sh,ca")
+    m.run("region", "block", "hk")
+    m.run("send", "--from", "bob", "--to", "alice", "hello")
+    m.run("region", "unblock", "hk")
+
+
+def replacing_a_disk(m):
+    m.stop(m.machine("sh", 3), kill=True)
+    shutil.rmtree(m.place(m.machine("sh", 3)))
+    m.start_one("sh", 3, "--replace")
+    m.running[m.machine("sh")].wait(60)
+    m.restart("sh")
+    m.await_log("sh", "replica_restored")
+    m.stop(m.machine("sh", 1))
+
+
+def groups(m):
+    table = table_of(m, "sh")
+    first = table[table.index("[[region.replica]]"):]
+    m.text = m.text.replace(first, first + m.elsewhere(first).replace("zone =", "group = 2\nzone ="))
+    for replica in (4, 5, 6):
+        m.start_one("sh", replica, "--new")
+    m.run("queue", "group", "add", "--region", "sh", "--group", 2, "--wait", 60)
+    m.run("queue", "group", "drain", "--region", "sh", "--group", 1, "--wait", 600)
+    m.run("queue", "group", "list", "--region", "sh")
+    for replica in (1, 2, 3):
+        m.stop(m.machine("sh", replica))
+    m.text = m.text.replace(first, "")
+    m.restart("sh")
+
+
+def change_for_all(m, old, new):
+    m.text = m.text.replace(old, new)
+    for region in REGIONS:
+        m.restart(region)
+    m.await_ready(*REGIONS)
+
+
+def store_is_away(m):
+    change_for_all(m, "[coordination]\n", '[coordination]\nfence = "lease"\nlease_seconds = 3\n')
+    m.stop(COORDINATOR)
+    m.await_status("NO WRITES")
+    change_for_all(m, '"lease"', '"operator"')
+
+
+def aborting_a_failover(m):
+    """It waits, since the lease of sh is not over."""
+    change_for_all(m, "[coordination]\n", '[coordination]\nfence = "lease"\nlease_seconds = 60\n')
+    m.stop_region("sh", kill=True)
+    apply = m.start("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")
+    c.wait_for("it is begun", lambda: "begun by" in m.says("region", "failover", "status"))
+    m.start_region("sh")
+    m.await_log("sh", "starts only if this is aborted")
+    m.run("region", "failover", "abort")
+    c.check(apply.wait(60) != 0, "who began it is told")
+    m.restart("sh")
+    m.await_ready("sh")
+    lives(m, "alice", "sh")
+
+
+def changing_an_address(m):
+    gateway = m.table("sh")["gateway"]
+    change_for_all(m, gateway, m.elsewhere(gateway))
+
+
+RUNBOOKS = (moving_users, upgrading, maintenance, adding_a_region, dead_and_back, aborting_a_failover,
+            daemons_disk_is_lost, needs_a_bootstrap, heir_was_left_behind, trouble_in_the_network, replacing_a_disk,
+            groups, store_is_away, changing_an_address)
+
+
+def main():
+    by_name = {runbook.__name__: runbook for runbook in RUNBOOKS}
+    for name in sys.argv[1:] or by_name:
+        begun = time.monotonic()
+        with Machines("retention_bytes = 1048576\nflush_seconds = 1\n") as m:
+            m.start_all()
+            for user, region in zip(("alice", "bob", "carol"), REGIONS):
+                m.run("user", "create", user, "--home", region)
+            m.run("verify")
+            by_name[name](m)
+            talks(m)
+            m.run("verify")
+        print(f"ok: {name}, {time.monotonic() - begun:.0f} s", flush=True)
+
+
+main()
