@@ -224,11 +224,10 @@ void ClientImpl::OnOtherKnown(const CreationPtr& creation, const ResolvedAnswer&
   const Incarnation birth = core::BirthIncarnation(creation->other);
   if (known.account) return creation->done(NameTaken(*creation));
   if (birth == creation->home.incarnation) return FinishOther(creation);
-  // Nobody can be told to choose a home that gives out no ids, as it is drained or dead.
+  // Nobody can be told to choose a home that is drained. Not so one that is dead: the account may be
+  // somebody else's, whole, and come back with its tail.
   const auto on_id = [this, creation, birth](const Result<UinAnswer>& id) {
-    const bool is_closed = id.ok() ? core::BirthIncarnation(id->uin) != birth
-                                   : id.status().code() == core::Code::kRefused;
-    if (is_closed) return FinishOther(creation);
+    if (!id.ok() && id.status().code() == core::Code::kRefused) return FinishOther(creation);
     const std::string born_in = RegionName(birth);
     creation->done(Status::Taken(
         creation->other,

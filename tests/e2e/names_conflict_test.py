@@ -2,6 +2,10 @@
 back both are named, and whoever lost the name is told to choose. The names' partitions come home with it, also those
 in which nobody has claimed one."""
 
+import os
+import tomllib
+
+import api
 import cluster as c
 import wan
 
@@ -12,6 +16,16 @@ def partitions_of(cluster, region):
     listed = cluster.json("name", "partition", "list", "--via", "hk")["partitions"]
     c.check(len(listed) == 64, listed)
     return {p["partition"] for p in listed if p["home"] == region}
+
+
+def bind_name(cluster, name):
+    """The first two steps of an account in sh. Answers what takes the third."""
+    with open(os.path.join(cluster.data, "cluster.toml"), "rb") as file:
+        address = tomllib.load(file)["region"][0]["api"]
+    sh = api.Api(address)
+    account = {"kind": "user", "name": name, "uin": sh.must("POST", "/v1/uins")["uin"]}
+    sh.must("POST", "/v1/names", account)
+    return lambda: api.Api(address).must("POST", "/v1/accounts", account)
 
 
 def claim_while_cut_off(cluster, box):
@@ -46,12 +60,16 @@ def main():
         box = wan.of(cluster)
         cluster.run("user", "create", "alice", "--home", "sh")
         cluster.run("user", "create", "bob", "--home", "hk")
+        create_anna = bind_name(cluster, "anna")
         c.wait_for("all is replicated", cluster.equal)
         at_home = partitions_of(cluster, "sh")
         c.check(len(at_home) > 20, at_home)
 
         name = claim_while_cut_off(cluster, box)
+        create_anna()
         dies(cluster, box)
+        # Her account is only on the disks of sh: no stranger may finish it as his own.
+        cluster.refused(TAKEN, "", "user", "create", "anna", "--home", "hk", "--via", "hk")
         c.check(at_home <= partitions_of(cluster, "hk"), "its heir has them")
         cluster.run("name", "claim", name, "--user", "bob", "--via", "hk")
         c.check(lost(cluster) == [], "nobody knows of alice's")
