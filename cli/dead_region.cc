@@ -107,6 +107,8 @@ Result<DeadRegion> AskItsReplicas(core::Context& context, const core::RegionConf
     for (const quorum_queue::StreamStatus& stream : answer.streams) {
       uint64_t& committed = dead.committed[stream.stream];
       committed = std::max(committed, stream.committed.value());
+      uint64_t& trimmed = dead.trimmed[stream.stream];
+      trimmed = std::max(trimmed, stream.trimmed.value());
       uint64_t& last = held[stream.stream];
       last = std::max(last, stream.last.value());
     }

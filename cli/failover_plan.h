@@ -26,6 +26,7 @@ struct DeadRegion {
   // 2 of 3 replicas of every group serve: all that was ever acknowledged can be read from them.
   bool recoverable = false;
   std::map<core::StreamId, uint64_t> committed;  // as its replicas know it
+  std::map<core::StreamId, uint64_t> trimmed;
   // Replicas hold entries of which none knows that they are committed: nobody has closed its
   // streams since it died.
   bool unclosed = false;

@@ -10,6 +10,7 @@
 #include "cli/dead_region.h"
 #include "cli/failover_facts.h"
 #include "cli/homecoming.h"
+#include "cli/http_get.h"
 #include "cli/make_cluster.h"
 #include "cli/make_region.h"
 #include "cli/moving.h"
@@ -19,6 +20,7 @@
 #include "core/clock.h"
 #include "core/files.h"
 #include "router/bootstrap.h"
+#include "router/tail_host.h"
 
 namespace homeport::cli {
 namespace {
@@ -121,10 +123,16 @@ struct Tail {
   std::string waits_for;
 };
 
+bool IsGivenOut(const RegionConfig& former) {
+  const auto answer = HttpGet(former.http, "/readyz", kReplicasTimeout);
+  return answer.ok() && answer->body.find(router::kTailIsGivenOut) != std::string::npos;
+}
+
 // How much of it its heir has read.
 Result<Tail> LookAtTail(FailoverCluster& cluster, const core::Takeovers& takeovers,
                         const RegionConfig& former, const std::string& heir) {
   Tail tail;
+  const bool is_given_out = IsGivenOut(former);  // first: then its replicas have all
   ASSIGN_OR_RETURN(const DeadRegion dead,
                    AskItsReplicas(cluster.context(), former, kReplicasTimeout));
   if (!dead.recoverable) {
@@ -134,6 +142,12 @@ Result<Tail> LookAtTail(FailoverCluster& cluster, const core::Takeovers& takeove
   }
   if (dead.unclosed) {
     tail.waits_for = former.name + " closes its streams";
+    return tail;
+  }
+  for (const auto& [stream, trimmed] : dead.trimmed) {
+    if (is_given_out || trimmed <= takeovers.CutOf(stream).value()) continue;
+    tail.waits_for =
+        fmt::format("the daemon of {} has to restate what it had trimmed", former.name);
     return tail;
   }
   ASSIGN_OR_RETURN(const router::RegionReport report, cluster.client().ReportOf(heir));

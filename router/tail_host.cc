@@ -88,11 +88,14 @@ class TailHost {
     ASSIGN_OR_RETURN(auto client, coordination::OpenCoordination(context_, config_));
     store_ = std::make_unique<coordination::BlockingStore>(std::move(client));
     ASSIGN_OR_RETURN(grants_, OpenGrants(*store_, config_, region_));
-    ASSIGN_OR_RETURN(const auto http, core::HttpServer::Start(
-                                          region_.http, registry_, [] { return core::Health{}; },
-                                          [&] {
-                                            return core::Health{true, why};
-                                          }));
+    ASSIGN_OR_RETURN(const auto http,
+                     core::HttpServer::Start(
+                         region_.http, registry_, [] { return core::Health{}; },
+                         [&] {
+                           return core::Health{
+                               true,
+                               is_given_out_ ? fmt::format("{}; {}", why, kTailIsGivenOut) : why};
+                         }));
     RETURN_IF_ERROR(StartKeeper());
     core::LogWarn("region_is_dead", {{"region", region_.name}, {"why", why}});
     while (!stop) {
@@ -117,8 +120,10 @@ class TailHost {
       return Close(core::ShardId(static_cast<uint16_t>(closed_.size())));
     }
     ASSIGN_OR_RETURN(const core::Takeover death, DeathOf(*store_, region_));
-    for (const ClosedStream& stream : closed_) {
-      RETURN_IF_ERROR(RestateIfTrimmed(context_, config_, stream, death, stop));
+    for (const core::Restated part : core::kRestatedInOrder) {
+      for (const ClosedStream& stream : closed_) {
+        RETURN_IF_ERROR(RestateIfTrimmed(context_, config_, stream, death, part, stop));
+      }
     }
     is_given_out_ = true;
     core::LogInfo("tail_given_out", {{"region", region_.name}});
@@ -152,9 +157,9 @@ class TailHost {
   std::unique_ptr<qq::LocalGrantStore> grants_;  // outlives the keeper
   std::unique_ptr<qq::QueueKeeper> keeper_;
   std::unique_ptr<coordination::BlockingStore> store_;
-  std::vector<ClosedStream> closed_;  // by shard
-  bool is_given_out_ = false;
-  std::string trouble_;  // as it was logged last
+  std::vector<ClosedStream> closed_;        // by shard
+  std::atomic<bool> is_given_out_ = false;  // /readyz reads it
+  std::string trouble_;                     // as it was logged last
 };
 
 }  // namespace

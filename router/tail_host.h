@@ -15,6 +15,9 @@
 
 namespace homeport::router {
 
+// In the answer of /readyz, once nothing more will be appended to its streams.
+inline constexpr char kTailIsGivenOut[] = "its tail is given out";
+
 // Until `stop`. `why`: why the region must not serve, for its log and for /readyz. kUnavailable
 // when it must begin anew, as after a disk was replaced.
 core::Status ServeTail(core::Context& context, const core::ClusterConfig& config,

@@ -76,7 +76,7 @@ Status ApplyToTheEnd(core::Context& context, const ClosedStream& stream, uint16_
 
 Status RestateIfTrimmed(core::Context& context, const core::ClusterConfig& config,
                         const ClosedStream& stream, const core::Takeover& death,
-                        const std::atomic<bool>& stop) {
+                        core::Restated part, const std::atomic<bool>& stop) {
   const std::string dir = config.DirectoryOf(*config.FindRegion(stream.id.incarnation()));
   const std::string mark = fmt::format("{}/RESTATED-{}", dir, stream.id.shard().value());
   if (core::Exists(mark)) return {};
@@ -89,8 +89,9 @@ Status RestateIfTrimmed(core::Context& context, const core::ClusterConfig& confi
     if (stop) return Status::Unavailable("the daemon ends");
     return stream.writer->Append(std::move(payload)).status();
   };
-  RETURN_IF_ERROR(core::Restate(*store, config.shards, stream.id, death, core::WallNow(), append));
-  return core::WriteFileAtomically(mark, "");
+  RETURN_IF_ERROR(
+      core::Restate(*store, config.shards, stream.id, death, part, core::WallNow(), append));
+  return part == core::Restated::kMessages ? core::WriteFileAtomically(mark, "") : Status();
 }
 
 }  // namespace homeport::router

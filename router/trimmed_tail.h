@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/config.h"
+#include "core/messaging/restate.h"
 #include "core/messaging/takeovers.h"
 #include "core/socket.h"
 #include "quorum_queue/queue_writer.h"
@@ -23,6 +24,6 @@ struct ClosedStream {
 // may be called again. REQUIRES: the caller has the lock of the region's directory.
 core::Status RestateIfTrimmed(core::Context& context, const core::ClusterConfig& config,
                               const ClosedStream& stream, const core::Takeover& death,
-                              const std::atomic<bool>& stop);
+                              core::Restated part, const std::atomic<bool>& stop);
 
 }  // namespace homeport::router

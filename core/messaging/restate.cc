@@ -27,7 +27,7 @@ class Restater {
         append_(append),
         draft_(now) {}
 
-  Status Run() {
+  Status SayRows() {
     // Accounts first: what is said of somebody who is not known has to wait.
     for (const Table table :
          {Table::kAccount, Table::kMember, Table::kDevice, Table::kContact, Table::kConversation,
@@ -41,6 +41,11 @@ class Restater {
         if (!row.deleted) Say(key, row);
       });
     }
+    EndEntry();
+    return status_;
+  }
+
+  Status SayMessages() {
     SayDelivered();
     for (uint16_t shard = 0; shard < shards_; ++shard) SayUndelivered(ShardId(shard));
     EndEntry();
@@ -195,8 +200,9 @@ class Restater {
 }  // namespace
 
 Status Restate(const StoreView& store, uint16_t shards, StreamId stream, const Takeover& death,
-               WallMs now, const AppendEntry& append) {
-  return Restater(store, shards, stream, death, now, append).Run();
+               Restated part, WallMs now, const AppendEntry& append) {
+  Restater restater(store, shards, stream, death, now, append);
+  return part == Restated::kRows ? restater.SayRows() : restater.SayMessages();
 }
 
 }  // namespace homeport::core

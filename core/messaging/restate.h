@@ -20,11 +20,15 @@
 
 namespace homeport::core {
 
+// The rows of all shards come first: a group should have its members before its messages.
+enum class Restated : uint8_t { kRows, kMessages };
+inline constexpr Restated kRestatedInOrder[] = {Restated::kRows, Restated::kMessages};
+
 using AppendEntry = std::function<Status(std::string payload)>;
 
 // Ends with the first error of `append`. REQUIRES: `store` is that of the stream's region, which
 // died in `death`, and has applied the stream to its end.
 Status Restate(const StoreView& store, uint16_t shards, StreamId stream, const Takeover& death,
-               WallMs now, const AppendEntry& append);
+               Restated part, WallMs now, const AppendEntry& append);
 
 }  // namespace homeport::core

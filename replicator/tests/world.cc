@@ -435,9 +435,11 @@ StreamCloser::Entries World::RestateTrimmed(size_t at) const {
         entries[held.stream].push_back(std::move(entry));
         return core::Status();
       };
-      const core::Status said =
-          core::Restate(nodes_[at].store, shards(), held.stream, death, WallOf(at), append);
-      CHECK(said.ok(), "nothing is refused", said);
+      for (const core::Restated part : core::kRestatedInOrder) {
+        const core::Status said =
+            core::Restate(nodes_[at].store, shards(), held.stream, death, part, WallOf(at), append);
+        CHECK(said.ok(), "nothing is refused", said);
+      }
     }
   }
   return entries;
