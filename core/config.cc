@@ -316,6 +316,11 @@ void ReadFence(TableReader* reader, CoordinationConfig* config) {
   };
   seconds("lease_seconds", kLeaseSecondsMin, kLeaseSecondsMax, &config->lease_seconds);
   seconds("failover_seconds", 0, kFailoverSecondsMax, &config->failover_seconds);
+  if (reader->Has("failover_max_missing")) {
+    config->failover_max_missing = static_cast<uint32_t>(
+        reader->Integer("failover_max_missing", 0, UINT32_MAX,
+                        fmt::format("a number of entries up to {}", UINT32_MAX)));
+  }
   const bool is_sound =
       config->failover_seconds == 0 ||
       (config->fence == Fence::kLease && config->failover_seconds >= config->lease_seconds);
@@ -460,6 +465,9 @@ std::string FormatCoordination(const CoordinationConfig& config) {
   }
   if (config.failover_seconds != 0) {
     text += fmt::format("failover_seconds = {}\n", config.failover_seconds);
+  }
+  if (config.failover_max_missing != 0) {
+    text += fmt::format("failover_max_missing = {}\n", config.failover_max_missing);
   }
   return text;
 }

@@ -69,6 +69,7 @@ struct CoordinationConfig {
   uint32_t lease_seconds = 10;  // kLease: the time of a region's lease
   // kLease: a region that has had no lease for so long is taken over; 0: by an operator only.
   uint32_t failover_seconds = 0;
+  uint32_t failover_max_missing = 0;  // but not by an heir that knows of more entries that it lacks
   bool operator==(const CoordinationConfig&) const = default;
 };
 std::string_view KindName(CoordinationKind kind);  // "none", "embedded", "etcd"

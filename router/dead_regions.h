@@ -35,4 +35,15 @@ inline uint64_t MissingAfter(const core::Takeover& takeover,
   return missing;
 }
 
+// Entries of `region` that were heard of here, and have not come.
+inline uint64_t MissingOf(core::Incarnation region, const replicator::RegionStatus& status) {
+  uint64_t missing = 0;
+  for (const replicator::StreamLag& stream : status.streams) {
+    if (stream.stream.incarnation() != region) continue;
+    const core::Seq heard = std::max(stream.committed, stream.begins_at.value_or(core::Seq(1)) - 1);
+    missing += std::max(heard, stream.applied).value() - stream.applied.value();
+  }
+  return missing;
+}
+
 }  // namespace homeport::router

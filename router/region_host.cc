@@ -563,10 +563,12 @@ void RegionHostImpl::KeepCounted(Instant now) {
 }
 
 void RegionHostImpl::TakeTakeoverNews(Instant now) {
-  if (auto state = takeovers_->Turn(now, rows_)) {
+  const auto missing = [this](core::Incarnation of) { return MissingOf(of, region_.Status()); };
+  if (auto state = takeovers_->Turn(now, rows_, missing)) {
     KeepRecordOf(now, *state);
     Step(now, replicator::TakeoverStateKnown{std::move(*state)});
   }
+  if (auto refusal = takeovers_->TakeRefusal()) gateway_.KeepRecord(now, *refusal, &output_);
   KeepCounted(now);
   for (replicator::RelayFetched& fetched : fetcher_.Take(now)) Step(now, std::move(fetched));
 }

@@ -87,7 +87,8 @@ core::Result<std::unique_ptr<RegionTakeovers>> RegionTakeovers::Open(
     }
   }
   return std::unique_ptr<RegionTakeovers>(
-      new RegionTakeovers(std::move(linked), region.incarnation, IncarnationsOf(config)));
+      new RegionTakeovers(std::move(linked), region.incarnation, IncarnationsOf(config),
+                          config.coordination.failover_max_missing));
 }
 
 std::optional<int> RegionTakeovers::fd() const {
@@ -95,7 +96,8 @@ std::optional<int> RegionTakeovers::fd() const {
   return linked_->client->fd();
 }
 
-std::optional<core::TakeoverState> RegionTakeovers::Turn(Instant now, const core::StoreView& rows) {
+std::optional<core::TakeoverState> RegionTakeovers::Turn(Instant now, const core::StoreView& rows,
+                                                         const Missing& missing) {
   if (!linked_) return std::nullopt;
   auto& [client, mirror, clerk, watching, asking, failover, begin, beginning] = *linked_;
   uint64_t number = 0;
@@ -116,7 +118,7 @@ std::optional<core::TakeoverState> RegionTakeovers::Turn(Instant now, const core
   std::optional<core::TakeoverState> news;
   if (mirror.complete()) {
     if (!mirror.TakeChanges().empty() || !known_) news = Look();
-    if (failover) LookForTheDead(now, rows);
+    if (failover) LookForTheDead(now, rows, missing);
   }
   if (watching == 0) {
     if (auto request = mirror.Next(now))
@@ -131,7 +133,8 @@ std::optional<core::TakeoverState> RegionTakeovers::Turn(Instant now, const core
 }
 
 // One that cannot be begun is looked for again after as long as the first time.
-void RegionTakeovers::LookForTheDead(Instant now, const core::StoreView& rows) {
+void RegionTakeovers::LookForTheDead(Instant now, const core::StoreView& rows,
+                                     const Missing& missing) {
   auto& [client, mirror, clerk, watching, asking, failover, begin, beginning] = *linked_;
   std::optional<core::Incarnation> dead;
   if (now >= look_at_) {
@@ -141,8 +144,9 @@ void RegionTakeovers::LookForTheDead(Instant now, const core::StoreView& rows) {
       if (state.on) closed.insert(state.region);  // drained or blocked
     }
     dead = failover->Look(now, mirror.rows(), closed);
+    if (!failover->NextDeadline()) has_refused_ = false;
   }
-  if (dead && begin == nullptr) {
+  if (dead && begin == nullptr && MayGiveUp(*dead, missing(*dead))) {
     core::LogWarn("failover_without_operator", {{"dead", std::to_string(dead->value())}});
     begin = std::make_unique<coordination::BeginTakeover>(
         coordination::TakeoverOrder{
@@ -158,6 +162,31 @@ void RegionTakeovers::LookForTheDead(Instant now, const core::StoreView& rows) {
     return;
   }
   if (auto request = begin->Next(now)) beginning = client->Begin(std::move(*request), kCallTimeout);
+}
+
+bool RegionTakeovers::MayGiveUp(core::Incarnation dead, uint64_t missing) {
+  if (missing <= max_missing_) return true;
+  const std::string what = fmt::format("{} --to {}", NameOf(dead), NameOf(self_));
+  const std::string why = fmt::format(
+      "{} entries are missing, and failover_max_missing is {}: start {} again, or look at "
+      "`homeport region failover plan {}`",
+      missing, max_missing_, NameOf(dead), what);
+  core::LogError("failover_refused", {{"dead", NameOf(dead)}, {"why", why}});
+  if (std::exchange(has_refused_, true)) return false;
+  refusal_ = core::JournalRecord{.id = core::RandomBits() | 1,
+                                 .kind = "failover",
+                                 .what = what,
+                                 .by = kNobody,
+                                 .program = "homeportd",
+                                 .region = dead,
+                                 .state = core::JournalState::kFailed,
+                                 .counts = {{"missing", missing}},
+                                 .lines = {why}};
+  return false;
+}
+
+const std::string& RegionTakeovers::NameOf(core::Incarnation region) const {
+  return std::ranges::find(configured_, region, &coordination::IncarnationRecord::number)->region;
 }
 
 std::optional<core::TakeoverState> RegionTakeovers::Look() {

@@ -4,9 +4,11 @@
 // Without a store there are no takeovers. Used by the region's thread. docs/takeover.md.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "coordination/auto_failover.h"
@@ -14,6 +16,7 @@
 #include "coordination/mirror.h"
 #include "coordination/takeover_clerk.h"
 #include "core/config.h"
+#include "core/messaging/operations.h"
 #include "core/socket.h"
 #include "core/status.h"
 #include "core/store.h"
@@ -37,6 +40,9 @@ inline constexpr const char* kNobody = "no operator: its lease was over";
 
 class RegionTakeovers {
  public:
+  // How many entries of that region this one knows of, and lacks.
+  using Missing = std::function<uint64_t(core::Incarnation)>;
+
   static core::Result<std::unique_ptr<RegionTakeovers>> Open(core::Context& context,
                                                              const core::ClusterConfig& config,
                                                              const core::RegionConfig& region);
@@ -44,7 +50,10 @@ class RegionTakeovers {
   std::optional<int> fd() const;
   // Asks what is due and takes what was answered. What the store says now, if it says another thing
   // than before. `rows`: the region's own, which have what operators ordered.
-  std::optional<core::TakeoverState> Turn(core::Instant now, const core::StoreView& rows);
+  std::optional<core::TakeoverState> Turn(core::Instant now, const core::StoreView& rows,
+                                          const Missing& missing);
+  // For the journal, once: a region was not given up, since too much of it is missing.
+  std::optional<core::JournalRecord> TakeRefusal() { return std::exchange(refusal_, {}); }
   std::optional<core::Instant> NextDeadline() const;
   // Of this region, for the store.
   void Tell(coordination::TakeoverAnswer answer);
@@ -64,15 +73,23 @@ class RegionTakeovers {
     uint64_t beginning = 0;
   };
   RegionTakeovers(std::optional<Linked> linked, core::Incarnation self,
-                  std::vector<coordination::IncarnationRecord> configured)
-      : linked_(std::move(linked)), self_(self), configured_(std::move(configured)) {}
-  void LookForTheDead(core::Instant now, const core::StoreView& rows);
+                  std::vector<coordination::IncarnationRecord> configured, uint64_t max_missing)
+      : linked_(std::move(linked)),
+        self_(self),
+        configured_(std::move(configured)),
+        max_missing_(max_missing) {}
+  void LookForTheDead(core::Instant now, const core::StoreView& rows, const Missing& missing);
+  bool MayGiveUp(core::Incarnation dead, uint64_t missing);
+  const std::string& NameOf(core::Incarnation region) const;
   std::optional<core::TakeoverState> Look();
   void TellTrouble();
 
   std::optional<Linked> linked_;
   const core::Incarnation self_;
   const std::vector<coordination::IncarnationRecord> configured_;
+  const uint64_t max_missing_;
+  bool has_refused_ = false;  // since that region lacks its lease
+  std::optional<core::JournalRecord> refusal_;
   std::optional<core::TakeoverState> known_;
   core::Instant look_at_;  // for the dead, again
   std::string trouble_;    // as it was logged last

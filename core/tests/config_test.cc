@@ -376,11 +376,12 @@ TEST(ConfigTest, ReadsWhereTheCoordinationStoreIs) {
   ASSERT_TRUE(etcd.ok()) << etcd.status();
   EXPECT_EQ(etcd->coordination.kind, CoordinationKind::kEtcd);
   EXPECT_EQ(etcd->coordination.endpoints.size(), 2u);
-  const auto leased =
-      ParseClusterConfig(Good() + kEtcd + "fence = \"lease\"\nlease_seconds = 30\n", kFile);
+  const auto leased = ParseClusterConfig(
+      Good() + kEtcd + "fence = \"lease\"\nlease_seconds = 30\nfailover_max_missing = 7\n", kFile);
   ASSERT_TRUE(leased.ok()) << leased.status();
   EXPECT_EQ(leased->coordination.fence, Fence::kLease);
   EXPECT_EQ(leased->coordination.lease_seconds, 30u);
+  EXPECT_EQ(leased->coordination.failover_max_missing, 7u);
   for (const auto* config : {&*embedded, &*etcd, &*leased}) {
     const auto again = ParseClusterConfig(FormatClusterConfig(*config), kFile);
     ASSERT_TRUE(again.ok()) << again.status();

@@ -68,6 +68,15 @@ class RegionTakeoversTest : public testing::Test {
     const auto grants = Must(quorum_queue::LocalGrantStore::Open(file, self.incarnation));
     return JoinCoordination(context_, config_, self, grants.get(), kLong).status();
   }
+  coordination::LeaseId HoldLease(core::Incarnation region) {
+    const coordination::GrantLease grant{coordination::kLeaseTtlMax};
+    const auto lease = Must(store_->AskFor<coordination::Leased>(grant, kLong)).lease;
+    const coordination::CompareAndSet put{
+        coordination::NewToken(),
+        {{coordination::LeaseKey(region), {}, coordination::Write{"", lease}}}};
+    EXPECT_TRUE(Must(store_->AskFor<coordination::Compared>(put, kLong)).done);
+    return lease;
+  }
   uint64_t Begin() {
     coordination::BeginTakeover begin({{kSh}, kHk, "ann@ops1", core::WallNow(), 7},
                                       IncarnationsOf(config_), coordination::Token(1 << 20));
@@ -91,7 +100,7 @@ class Part {
       : has_(has),
         takeovers_(Must(RegionTakeovers::Open(context, config, *config.FindRegion(region)))) {}
   void Turn() {
-    const auto state = takeovers_->Turn(core::SteadyNow(), store_);
+    const auto state = takeovers_->Turn(core::SteadyNow(), store_, nullptr);
     if (!state) return;
     known = *state;
     if (!known.attempt) return;
@@ -138,8 +147,46 @@ TEST_F(RegionTakeoversTest, WithoutAStoreThereAreNone) {
   core::MemoryStore store;
   const auto takeovers = Must(RegionTakeovers::Open(context_, config_, config_.regions[0]));
   EXPECT_FALSE(takeovers->fd());
-  EXPECT_FALSE(takeovers->Turn(core::SteadyNow(), store));
+  EXPECT_FALSE(takeovers->Turn(core::SteadyNow(), store, nullptr));
   EXPECT_FALSE(takeovers->NextDeadline());
+}
+
+TEST_F(RegionTakeoversTest, WithoutAnOperatorNoMoreIsGivenUpThanIsAllowed) {
+  config_.coordination.failover_seconds = 1;
+  config_.coordination.failover_max_missing = 5;
+  for (const char* region : {"sh", "hk", "ca"}) ASSERT_TRUE(Join(region).ok());
+  const auto hk = Must(RegionTakeovers::Open(context_, config_, *config_.FindRegion("hk")));
+  const auto of_sh = HoldLease(kSh);
+  HoldLease(kHk);
+  core::Poller poller;
+  poller.AddFd(*hk->fd());
+  const core::MemoryStore rows;
+  core::Instant now = core::SteadyNow();
+  const core::Instant end = now + kLong;
+  uint64_t missing = 6;
+  int asked = 0;
+  std::optional<core::TakeoverState> known;
+  const auto turn_until = [&](const std::function<bool()>& done) {
+    while (!done()) {
+      ASSERT_LT(core::SteadyNow(), end);
+      now += std::chrono::seconds(1);
+      const auto state = hk->Turn(now, rows, [&](core::Incarnation) {
+        ++asked;
+        return missing;
+      });
+      if (state) known = state;
+      poller.Wait(20'000);
+    }
+  };
+  turn_until([&] { return known.has_value(); });
+  store_->Ask(coordination::EndLease{of_sh}, kLong);
+  turn_until([&] { return asked == 1; });
+  EXPECT_EQ(hk->TakeRefusal().value().counts, (std::vector<core::JournalCount>{{"missing", 6}}));
+  turn_until([&] { return asked == 3; });
+  EXPECT_FALSE(hk->TakeRefusal()) << "one record";
+  EXPECT_FALSE(known->attempt);
+  missing = 5;
+  turn_until([&] { return known->attempt.has_value(); });
 }
 
 }  // namespace

@@ -14,6 +14,7 @@ sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "
 import next_life  # noqa: E402
 
 REGIONS = ("sh", "hk", "ca")
+LEFT_BEHIND = "a region is left behind: there is nothing to compare"
 
 
 def lives(m, user, region):
@@ -231,6 +232,24 @@ def aborting_a_failover(m):
     lives(m, "alice", "sh")
 
 
+def failover_is_refused(m):
+    """hk lacks entries of sh, so it leaves the decision to an operator."""
+    change_for_all(m, "[coordination]\n", '[coordination]\nfence = "lease"\nlease_seconds = 5\nfailover_seconds = 5\n')
+    m.run("region", "block", "hk")  # so that nobody takes it over
+    m.stop(m.machine("hk"))
+    write_past_retention(m)
+    m.start_one("hk")
+    m.await_status("hk NEEDS BOOTSTRAP: it has")
+    m.run("region", "unblock", "hk")
+    m.stop_region("sh", kill=True)
+    m.await_log("hk", "failover_refused")
+    c.wait_for("the journal has it", lambda: re.search("failover.*failed", m.says("history", "--via", "hk")))
+    m.start_region("sh")
+    m.await_ready("sh")
+    lives(m, "alice", "sh")
+    return LEFT_BEHIND
+
+
 def changing_an_address(m):
     gateway = m.table("sh")["gateway"]
     change_for_all(m, gateway, m.elsewhere(gateway))
@@ -238,7 +257,7 @@ def changing_an_address(m):
 
 RUNBOOKS = (moving_users, upgrading, maintenance, adding_a_region, dead_and_back, aborting_a_failover,
             daemons_disk_is_lost, needs_a_bootstrap, heir_was_left_behind, trouble_in_the_network, replacing_a_disk,
-            groups, store_is_away, changing_an_address)
+            groups, store_is_away, failover_is_refused, changing_an_address)
 
 
 def main():
@@ -250,9 +269,9 @@ def main():
             for user, region in zip(("alice", "bob", "carol"), REGIONS):
                 m.run("user", "create", user, "--home", region)
             m.run("verify")
-            by_name[name](m)
-            talks(m)
-            m.run("verify")
+            if by_name[name](m) != LEFT_BEHIND:
+                talks(m)
+                m.run("verify")
         print(f"ok: {name}, {time.monotonic() - begun:.0f} s", flush=True)
 
 
