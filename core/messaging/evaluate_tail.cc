@@ -196,7 +196,9 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
     SendMissed(owner, UserOfMemberKey(row.key), DecodeMember(row.value).value_or(now_ms()));
   }
   const Stamp as = LastChangeOf(row.key);
-  if (is_taken && as.epoch.takeover < news.takeover) return;  // as free as it was
+  // As free as it was; but a later row is noted though it changes nothing: one between the two may
+  // still come, from another dead region.
+  if (is_taken && as.epoch.takeover < news.takeover && row.stamp <= as) return;
   if (bug == PlantedTakeoverBug::kTakenForgotten) return;
   NoteTaken(owner, row.key, {news.takeover, row.stamp, is_free && is_taken ? as : Stamp()});
 }

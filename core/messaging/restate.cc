@@ -28,7 +28,11 @@ class Restater {
         draft_(now) {}
 
   Status SayRows() {
-    // Accounts first: what is said of somebody who is not known has to wait.
+    // Who joined, then the account, then who left: a group's owner is a member at each step. Else
+    // accounts come first: what is said of somebody who is not known has to wait.
+    ForRows(shard_, Table::kMember, [&](std::string_view key, const Row& row) {
+      if (!row.deleted && WasOfTheDead(OwnerOfKey(key))) Say(key, row);
+    });
     for (const Table table :
          {Table::kAccount, Table::kMember, Table::kDevice, Table::kContact, Table::kConversation,
           Table::kRecord, Table::kExecuted, Table::kTaken, Table::kOwnedHandles}) {
@@ -108,6 +112,9 @@ class Restater {
         if (const auto contact = DecodeContact(row.value); contact && contact->own_at != Stamp()) {
           row.stamp = contact->own_at;
         }
+        break;
+      case Table::kMember:
+        if (!row.deleted) return;  // said already
         break;
       case Table::kTaken:
         if (key != ReleasedNamesKey(shard_, OwnerOfKey(key))) return;

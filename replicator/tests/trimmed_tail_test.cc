@@ -35,18 +35,27 @@ class LongCut {
     SetCut(true);
   }
   void TakeOverMuchLater() {
+    WorkOn();
+    TakeOver();
+  }
+  void WorkOn() {
     for (int second = 0; second < 20; ++second) {  // an idle region gives nobody up
       Put(0, "time", std::to_string(second));
       world.RunFor(seconds(1));
     }
+  }
+  void TakeOver() {
     for (const size_t region : dead_) world.Kill(region);
     ASSERT_TRUE(failovers_.Begin(dead_, kHeir));
     const auto is_known = [&] { return world.region(kHeir).Status().takeover.known == 1; };
     ASSERT_TRUE(world.RunUntil(is_known, seconds(60)));
   }
-  void ComeBack() {
+  void ComeBack(core::Duration apart = {}) {
     SetCut(false);
-    for (const size_t region : dead_) world.GiveOutTail(region);
+    for (const size_t region : dead_) {
+      world.GiveOutTail(region);
+      world.RunFor(apart);
+    }
     ASSERT_TRUE(world.RunToRest(seconds(120)));
     EXPECT_EQ(world.notes().contains("tail_trimmed"), dead_.size() > 1);
   }
@@ -153,6 +162,38 @@ TEST(TrimmedTailTest, WhatWasRemovedOrTakenBackDoesNotRise) {
   const ShardId shard = core::ShardOf(scene.alice, scene.world.shards());
   EXPECT_EQ(core::ReadCounters(scene.rows(), shard, scene.alice).counters.Find(phone), nullptr);
   for (const auto& message : Inbox(scene.world, kHeir, scene.bob)) EXPECT_EQ(message.body, "");
+}
+
+TEST(TrimmedTailTest, AnOlderCopyAtTheOtherDeadRegionUndoesNothing) {
+  LongCut scene({0, 1});
+  scene.CutOff();
+  // So that both have written in her shard.
+  scene.Do(0, core::MoveHome{scene.alice, scene.world.incarnation(1)});
+  scene.world.RunFor(seconds(1));
+  scene.Put(1, "gone", "old");
+  scene.Do(1, core::MoveHome{scene.alice, scene.world.incarnation(0)});
+  scene.world.RunFor(seconds(1));
+  scene.WorkOn();
+  scene.world.SetCut(0, 1, true);
+  scene.Do(0, core::DeleteRecord{scene.alice, "notes", "gone"});
+  scene.world.RunFor(seconds(2));
+  scene.TakeOver();
+  scene.ComeBack(seconds(20));
+  EXPECT_EQ(scene.Record("gone"), "(none)");
+}
+
+TEST(TrimmedTailTest, AGroupThatWasHandedToANewMemberIsNoConflict) {
+  LongCut scene({0, 1});
+  const Uin group = scene.Do(0, core::NewUin{}).uin;
+  scene.Do(0, core::CreateGroup{group, "crew", scene.alice, "Crew"});
+  scene.CutOff();
+  scene.Do(0, core::JoinGroup{group, scene.bob});
+  scene.Do(0, core::TransferGroup{group, scene.alice, scene.bob});
+  scene.Do(0, core::LeaveGroup{group, scene.alice});
+  scene.TakeOverMuchLater();
+  scene.ComeBack();
+  EXPECT_TRUE(scene.Conflicts().empty());
+  EXPECT_EQ(core::FindAccount(scene.rows(), scene.world.shards(), group)->owner, scene.bob);
 }
 
 TEST(TrimmedTailTest, EachMessageComesOnce) {
