@@ -139,7 +139,9 @@ void Calls::HearWhetherMoved(Instant now, const Response& response, CallsOutput*
   const AccountView& account = *shown->account;
   const auto known = homes_.find(at->second.route.subject);
   const MastershipEpoch epoch = known != homes_.end() ? known->second.epoch : MastershipEpoch{};
-  if (account.home == at->second.target || account.epoch <= epoch) return;
+  // Another call of the same user may have heard it first.
+  const bool is_known = known != homes_.end() && known->second.incarnation == account.home;
+  if (account.home == at->second.target || (account.epoch <= epoch && !is_known)) return;
   if (Find(account.home) == nullptr) return;  // the greetings will tell of it
   FollowMoved(now, at, Status::Moved(account.home, account.epoch, "its home is elsewhere"), out);
 }

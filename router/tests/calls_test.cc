@@ -586,5 +586,20 @@ TEST_F(CallsTest, WhoHasLeftASilentRegionIsFoundByAskingTheOthers) {
   EXPECT_TRUE(Finished().value().ok());
 }
 
+TEST_F(CallsTest, AllCallsOfAUserLeaveTheSilentRegion) {
+  Start(HomeOf(kAlice), Hi());
+  Start(HomeOf(kAlice), Hi());
+  out.sends.clear();
+  RunUntil(15000);
+  out.sends.clear();
+  ResolvedAnswer shown;
+  shown.account.emplace().uin = kAlice;
+  shown.account->home = kCa;
+  shown.account->epoch = {0, 1};
+  for (const auto& inquiry : std::exchange(out.inquiries, {})) Answer(inquiry, shown);
+  ASSERT_EQ(out.sends.size(), 2u);
+  for (const auto& send : out.sends) EXPECT_EQ(send.region, kCa);
+}
+
 }  // namespace
 }  // namespace homeport::router
