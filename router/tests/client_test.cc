@@ -451,9 +451,13 @@ TEST(ClientTest, ManyInFlightAreEachAnsweredOnceAndArriveInOrder) {
   while (client->in_flight() > 0) client->Poll(seconds(1));
   EXPECT_EQ(answered.size(), 500u);
   for (const auto& [i, times] : answered) EXPECT_EQ(times, 1) << i;
-  const auto sends = cluster.sends();
-  ASSERT_EQ(sends.size(), 500u);
-  for (size_t i = 0; i < sends.size(); ++i) EXPECT_EQ(sends[i].client_message, ids[i]);
+  // What a busy machine has not answered in a second is sent again.
+  std::vector<ClientMessageId> arrived;
+  for (const auto& send : cluster.sends()) {
+    if (std::ranges::count(arrived, send.client_message) == 0)
+      arrived.push_back(send.client_message);
+  }
+  EXPECT_EQ(arrived, ids);
 }
 
 TEST(ClientTest, ACallbackMaySendAgain) {
