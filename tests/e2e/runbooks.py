@@ -87,13 +87,13 @@ def take_over(m, region, *more):
     m.run("region", "failover", "verify", region)
 
 
-def rejoin(m, region):
+def rejoin(m, region, others=REGIONS):
     m.stop(m.machine(region))
     m.text, former = next_life.begin(m.text, region, m.elsewhere)
     m.start_one(former)
     m.make(region, "hk")
     m.start_region(region)
-    for other in REGIONS:
+    for other in others:
         if other != region:
             m.restart(other)
             m.await_ready(other)
@@ -165,6 +165,7 @@ def heir_was_left_behind(m):
         c.wait_for(f"record {key}", lambda: value in m.says("record", "get", "alice", "notes", key, "--via", "hk"), 10)
     for user in ("bob", "carol"):
         c.wait_for(f"{user} has it once", lambda: m.says("sync", user, "--via", "hk").count("trimmed") == 1)
+    rejoin(m, "sh", others=["hk"])
 
 
 def trouble_in_the_network(m):
