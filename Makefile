@@ -85,7 +85,7 @@ docker-down:  ## End them and remove their data
 docker-logs:  ## What they say
 	@$(ENGINE) run $(COMPOSE) logs --tail 100
 
-# Names of docker/scenarios, or all: those and a random mix. The usual ones take less than 10 minutes, all about 35.
+# Names of docker/scenarios, or all: those and a random mix. The usual ones take less than 10 minutes, all about 30.
 SCENARIOS := replica_killed zone_lost asymmetric_cut flapping_link region_cut_off
 docker-test: PREBUILT := $(shell . /etc/os-release && [ "$$ID$$VERSION_ID" = debian12 ] && echo --prebuilt)
 docker-test: docker-deps build  ## Scenarios in containers: SCENARIOS="zone_lost ..." or all
