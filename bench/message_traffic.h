@@ -47,7 +47,7 @@ struct BodyStamp {
 
 core::Result<std::unique_ptr<router::Client>> ConnectTo(const core::ClusterConfig& config,
                                                         const std::string& region);
-// Named PREFIX-0, PREFIX-1 ..., in that order. By several clients at once: each takes three commits.
+// Named PREFIX-0, PREFIX-1 ..., in that order. By several clients at once.
 core::Result<std::vector<core::Uin>> CreateUsers(const core::ClusterConfig& config,
                                                  const std::string& prefix, const std::string& home,
                                                  size_t count);

@@ -33,7 +33,7 @@ struct BufferedStoreOptions {
   size_t rows_read_max = 200'000;
   size_t rows_read_bytes_max = 32 << 20;
   size_t read_bytes_max = 4 << 10;  // larger values are not
-  // Whether a key may well be looked up twice. Others are not remembered: they would push those out.
+  // Whether a key may be looked up twice. Others are not remembered: they would push those out.
   bool (*is_read_again)(std::string_view key) = [](std::string_view) { return true; };
   // Whether a key is put at most once, ever: then it leaves no trace when it is deleted in time.
   bool (*is_put_once)(std::string_view key) = [](std::string_view) { return false; };

@@ -224,7 +224,7 @@ void ClientImpl::OnOtherKnown(const CreationPtr& creation, const ResolvedAnswer&
   const Incarnation birth = core::BirthIncarnation(creation->other);
   if (known.account) return creation->done(NameTaken(*creation));
   if (birth == creation->home.incarnation) return FinishOther(creation);
-  // Nobody can be told to choose a home that is drained. Not so one that is dead: the account may be
+  // Nobody can be told to choose a drained home. Not so a dead one: the account may be
   // somebody else's, whole, and come back with its tail.
   const auto on_id = [this, creation, birth](const Result<UinAnswer>& id) {
     if (!id.ok() && id.status().code() == core::Code::kRefused) return FinishOther(creation);
