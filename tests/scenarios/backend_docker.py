@@ -94,8 +94,9 @@ class DockerBackend(backend_process.ProcessBackend):
             try:
                 self.compose("down", "-v", "--remove-orphans", "-t", "1")
                 break
-            except AssertionError:
-                if last:
+            except AssertionError as failed:
+                # Or it counts one that it does not list, until it is restarted. The next run uses that network again.
+                if last and "has active endpoints" not in str(failed):
                     raise
             networks = self.docker("network", "ls", "-q", "--filter", ours)
             for network in networks.decode().split():

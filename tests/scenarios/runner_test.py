@@ -9,11 +9,13 @@ import threading
 import tomllib
 import types
 import unittest
+import unittest.mock
 from unittest import mock
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "e2e"))
 
+import backend_docker  # noqa: E402
 import check  # noqa: E402
 import next_life  # noqa: E402
 import overlay  # noqa: E402
@@ -42,6 +44,21 @@ def got(number, is_group=False, text=0):
 
 GOOD = {"a": [], "b": [got(1), got(2, True), got(3)]}
 KINDS = ("lost", "doubled", "altered", "out_of_order", "strange")
+
+
+class RemovalTest(unittest.TestCase):
+    def remove_all(self, error):
+        backend = unittest.mock.Mock(project="ours")
+        backend.compose.side_effect = AssertionError(error)
+        backend.docker.side_effect = lambda *args: b"disk" if args[:2] == ("volume", "ls") else b""
+        backend_docker.DockerBackend.remove_all(backend)
+        return backend
+
+    def test_a_network_that_the_engine_keeps_fails_no_run_and_keeps_no_data(self):
+        self.remove_all("network ours has active endpoints").docker.assert_called_with("volume", "rm", "disk")
+
+    def test_other_errors_do(self):
+        self.assertRaises(AssertionError, self.remove_all, "no engine")
 
 
 class CheckTest(unittest.TestCase):
