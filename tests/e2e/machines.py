@@ -9,14 +9,20 @@ import subprocess
 import tomllib
 
 import cluster as c
+from traffic import metric
 
 COORDINATOR = ("coordination", 0)
+
+
+def role_of(region, replica):
+    role = ("replica", "--replica", str(replica)) if replica else ("region",)
+    return "--region", region, "--role", *role
 
 
 class Machines(c.Cluster):
     """A machine is named by its region's directory and a replica's number; 0: the daemon."""
 
-    def __init__(self, settings=""):
+    def __init__(self, settings="", has_store=True):
         super().__init__(up=False)
         subprocess.run([self.bin, "init", "--shards", "2", "--data", self.data], check=True, capture_output=True)
         with open(f"{self.data}/cluster.toml") as file:
@@ -25,7 +31,11 @@ class Machines(c.Cluster):
         self.port = 0
         for region in self.regions.split(","):
             self.hand_out(self.data, region)
-        shutil.move(f"{self.data}/coordination", self.place(COORDINATOR))
+        self.store_table = re.search(r"(?ms)^\[coordination\].*?(?=^\[)", self.text)[0]
+        if has_store:
+            shutil.move(f"{self.data}/coordination", self.place(COORDINATOR))
+        else:
+            self.text = self.text.replace(self.store_table, "")
 
     def __exit__(self, *failure):
         for machine in list(self.running):
@@ -53,6 +63,10 @@ class Machines(c.Cluster):
 
     def machine(self, region, replica=0):
         return self.table(region).get("directory", region), replica
+
+    def directory(self, region, replica=0):
+        machine = self.machine(region, replica)
+        return f"{self.place(machine)}/{machine[0]}" + (f"/replica-{replica}" if replica else "")
 
     def elsewhere(self, text):
         """`text` with other ports: free ones, above all that the cluster has."""
@@ -88,15 +102,22 @@ class Machines(c.Cluster):
                 [self.bin + "d", "--config", self.config(machine), *map(str, args)], stdout=log, stderr=log)
 
     def start_one(self, region, replica=0, *more):
-        role = ("replica", "--replica", replica) if replica else ("region",)
-        self.launch(self.machine(region, replica), "--region", region, "--role", *role, *more)
+        self.launch(self.machine(region, replica), *role_of(region, replica), *more)
+
+    def does_not_start(self, words, region, replica=0, *more):
+        config = self.config(self.machine(region, replica))
+        done = subprocess.run([self.bin + "d", "--config", config, *role_of(region, replica), *more],
+                              capture_output=True, text=True, timeout=30)
+        c.check(done.returncode > 0 and words in done.stderr, done)
+        return done.stderr
 
     def start_region(self, region):
         for replica in (1, 2, 3, 0):
             self.start_one(region, replica)
 
     def start_all(self):
-        self.launch(COORDINATOR, "--role", "coordinator")
+        if self.store_table in self.text:
+            self.launch(COORDINATOR, "--role", "coordinator")
         for region in self.regions.split(","):
             self.start_region(region)
         self.await_ready(*self.regions.split(","))
@@ -128,8 +149,13 @@ class Machines(c.Cluster):
         for region in regions:
             self.await_status(rf"(?m)^{region} +(\d+ +)?ready")
 
+    def log(self, region, replica=0):
+        with open(f"{self.place(self.machine(region, replica))}/log", errors="replace") as log:
+            return log.read()
+
     def await_log(self, region, words, replica=0):
-        def is_there():
-            with open(f"{self.place(self.machine(region, replica))}/log", errors="replace") as log:
-                return words in log.read()
-        c.wait_for(f"the log of {region} says {words}", is_there)
+        c.wait_for(f"the log of {region} says {words}", lambda: words in self.log(region, replica))
+
+    def await_metric(self, region, name, value, replica=0):
+        table = self.table(region)["replica"][replica - 1] if replica else self.table(region)
+        c.wait_for(f"{name} of {region} is {value}", lambda: metric(table["http"], name) == value)

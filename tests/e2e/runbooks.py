@@ -8,26 +8,9 @@ import sys
 import time
 
 import cluster as c
+import runbook_failures
 from machines import COORDINATOR, Machines
-
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "scenarios"))
-import next_life  # noqa: E402
-
-REGIONS = ("sh", "hk", "ca")
-LEFT_BEHIND = "a region is left behind: there is nothing to compare"
-
-
-def lives(m, user, region):
-    def is_there():
-        shown = m.json("user", "show", user, "--via", region)
-        return shown["home"] == region and "moving" not in shown
-    c.wait_for(f"{user} lives in {region}", is_there)
-
-
-def talks(m):
-    words = os.urandom(8).hex()
-    m.run("send", "--from", "alice", "--to", "bob", words, "--via", "hk")
-    c.wait_for("bob has it once", lambda: m.says("sync", "bob", "--via", "hk").count(words) == 1)
+from runbook_steps import LEFT_BEHIND, REGIONS, await_whole, change_for_all, lives, rejoin, restored, take_over, talks
 
 
 def table_of(m, region):
@@ -46,7 +29,7 @@ def upgrading(m):
     for region in REGIONS:
         for replica in (1, 2, 3):
             m.restart(region, replica)
-            c.wait_for("it is whole", lambda: "every replica has all" in m.says("queue", "status", "--region", region))
+            await_whole(m, region)
         m.restart(region)
         m.await_ready(region)
     m.stop(COORDINATOR)
@@ -78,30 +61,6 @@ def adding_a_region(m):
     m.await_ready("tk")
     m.run("user", "migrate", "--from", "sh", "--fraction", 1, "--to", "tk")
     lives(m, "alice", "tk")
-
-
-def take_over(m, region, *more):
-    m.run("coordination", "status")
-    m.run("region", "failover", "plan", region, "--to", "hk", *more)
-    m.run("region", "failover", "apply", region, "--to", "hk", f"--confirm={region}", *more)
-    m.run("region", "failover", "verify", region)
-
-
-def rejoin(m, region, others=REGIONS):
-    m.stop(m.machine(region))
-    m.text, former = next_life.begin(m.text, region, m.elsewhere)
-    m.start_one(former)
-    m.make(region, "hk")
-    m.start_region(region)
-    for other in others:
-        if other != region:
-            m.restart(other)
-            m.await_ready(other)
-    done = m.json("region", "rejoin", region, "--wait", 20)
-    c.check(done["former"] == former and done["left"] == 0, done)
-    c.check(m.json("conflict", "list")["conflicts"] == [], "no conflict")
-    m.run("region", "failback", region)
-    return former
 
 
 def dead_and_back(m):
@@ -183,10 +142,41 @@ def replacing_a_disk(m):
     m.stop(m.machine("sh", 3), kill=True)
     shutil.rmtree(m.place(m.machine("sh", 3)))
     m.start_one("sh", 3, "--replace")
+    restored(m, "sh")
+    m.stop(m.machine("sh", 1))
+
+
+def giving_up_a_disk(m):
+    m.stop(m.machine("sh", 3))
+    m.start_one("sh", 3, "--replace")
+    m.await_log("sh", "nothing was replaced", 3)
+    m.await_metric("sh", "homeport_replica_admitted", 1, 3)
+    disk = re.search(r"--replace (\w{16})", m.log("sh", 3))[1]
+    m.does_not_start("in use", "sh", 3, "--replace", disk)
+    for replica in (2, 3):
+        m.stop(m.machine("sh", replica))
+    m.start_one("sh", 3, "--replace", disk)
     m.running[m.machine("sh")].wait(60)
     m.restart("sh")
+    m.await_log("sh", "restoration_waits")
+    m.start_one("sh", 2)
     m.await_log("sh", "replica_restored")
+    shutil.rmtree(f"{m.directory('sh', 3)}.replaced-{disk}")
     m.stop(m.machine("sh", 1))
+
+
+def replacing_in_one_process(m):
+    daemon, command = m.machine("sh"), ("--region", "sh")
+    m.stop_region("sh")
+    for replica in (1, 2):
+        shutil.move(m.directory("sh", replica), m.directory("sh"))
+    m.launch(daemon, *command, "--role", "replica", "--replica", 3, "--replace")
+    m.await_metric("sh", "homeport_replica_recovering", 1, 3)
+    m.stop(daemon)
+    m.launch(daemon, *command)
+    m.running[daemon].wait(60)
+    m.launch(daemon, *command)
+    m.await_log("sh", "replica_restored")
 
 
 def groups(m):
@@ -204,18 +194,48 @@ def groups(m):
     m.restart("sh")
 
 
-def change_for_all(m, old, new):
-    m.text = m.text.replace(old, new)
-    for region in REGIONS:
-        m.restart(region)
-    m.await_ready(*REGIONS)
-
-
 def store_is_away(m):
     change_for_all(m, "[coordination]\n", '[coordination]\nfence = "lease"\nlease_seconds = 3\n')
     m.stop(COORDINATOR)
     m.await_status("NO WRITES")
     change_for_all(m, '"lease"', '"operator"')
+
+
+def giving_a_store(m):
+    """To a cluster that never had one. A takeover shows that it knows all regions."""
+    c.check("no coordination store" in m.says("coordination", "status"), "it has none")
+    m.text += "\n" + m.store_table
+    m.launch(COORDINATOR, "--role", "coordinator")
+    c.check(m.running[COORDINATOR].wait(60) != 0, "a missing directory is refused")
+    m.launch(COORDINATOR, "--role", "coordinator", "--new")
+    m.run("coordination", "status")
+    for region in REGIONS:
+        m.restart(region)
+        m.await_ready(region)
+    m.stop(COORDINATOR)
+    m.launch(COORDINATOR, "--role", "coordinator")
+    m.run("verify")
+    dead_and_back(m)
+
+
+def packing_entries(m):
+    change_for_all(m, 'entries = "zstd"\n', "")
+    talks(m)
+    change_for_all(m, "[names]", 'entries = "zstd"\n[names]')
+
+
+def heir_dies_meanwhile(m):
+    """While it waits for the lease of sh to be over."""
+    change_for_all(m, "[coordination]\n", '[coordination]\nfence = "lease"\nlease_seconds = 10\n')
+    m.stop_region("sh", kill=True)
+    apply = m.start("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")
+    c.wait_for("it is begun", lambda: "begun by" in m.says("region", "failover", "status"))
+    apply.kill()
+    apply.wait()
+    m.stop(m.machine("hk"), kill=True)
+    m.start_one("hk")
+    m.await_status(r"(?m)^sh .*dead")
+    m.run("region", "failover", "verify", "sh")
 
 
 def aborting_a_failover(m):
@@ -251,6 +271,23 @@ def failover_is_refused(m):
     return LEFT_BEHIND
 
 
+def accepting_missing_entries(m):
+    m.stop(m.machine("hk"))
+    write_past_retention(m)
+    m.start_one("hk")
+    m.await_status("hk NEEDS BOOTSTRAP: it has")
+    for region in ("sh", "ca"):
+        m.stop_region(region, kill=True)
+    apply = ("region", "failover", "apply", "sh", "--to", "hk", "--also-dead", "ca", "--confirm=sh")
+    said = m.says(*apply)
+    missing = re.search(r"--max-missing[ =](\d+)", said)
+    c.check(missing, said)
+    m.run(*apply, "--max-missing", missing[1])
+    m.restart("hk")  # it says NEEDS BOOTSTRAP until then
+    m.await_ready("hk")
+    m.run("region", "failover", "verify", "sh")
+
+
 def changing_an_address(m):
     gateway = m.table("sh")["gateway"]
     change_for_all(m, gateway, m.elsewhere(gateway))
@@ -258,14 +295,16 @@ def changing_an_address(m):
 
 RUNBOOKS = (moving_users, upgrading, maintenance, adding_a_region, dead_and_back, aborting_a_failover,
             daemons_disk_is_lost, needs_a_bootstrap, heir_was_left_behind, trouble_in_the_network, replacing_a_disk,
-            groups, store_is_away, failover_is_refused, changing_an_address)
+            groups, store_is_away, failover_is_refused, changing_an_address, giving_up_a_disk,
+            replacing_in_one_process, giving_a_store, packing_entries, heir_dies_meanwhile, accepting_missing_entries,
+            *runbook_failures.RUNBOOKS)
 
 
 def main():
     by_name = {runbook.__name__: runbook for runbook in RUNBOOKS}
     for name in sys.argv[1:] or by_name:
         begun = time.monotonic()
-        with Machines("retention_bytes = 1048576\nflush_seconds = 1\n") as m:
+        with Machines("retention_bytes = 1048576\nflush_seconds = 1\n", has_store=by_name[name] != giving_a_store) as m:
             m.start_all()
             for user, region in zip(("alice", "bob", "carol"), REGIONS):
                 m.run("user", "create", user, "--home", region)
