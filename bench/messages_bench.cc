@@ -157,6 +157,7 @@ Result<MessagesBenchResult> RunMessagesBench(const MessagesBenchOptions& options
   ASSIGN_OR_RETURN(const auto client, ConnectTo(options.config, options.from));
   if (options.stored > 0) {
     ASSIGN_OR_RETURN(result.stored_per_s, Fill(*client, options, run));
+    if (options.after_storing) RETURN_IF_ERROR(options.after_storing());
   }
   ASSIGN_OR_RETURN(auto senders, CreateUsers(options.config, fmt::format("bench-{:x}-from", run),
                                              options.from, options.senders));

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "bench/message_traffic.h"
@@ -25,6 +26,7 @@ struct MessagesBenchOptions {
   double rate = 0;        // messages/s, while in_flight allows it; 0: as fast as they are answered
   size_t group = 0;       // all messages go to one group of so many members; 0: to the receivers
   uint64_t stored = 0;    // inbox items that the region `to` gets first, in other users' inboxes
+  std::function<core::Status()> after_storing = nullptr;  // and before anything is measured
   size_t body_bytes = 100;
   bool notified = false;      // receivers wait for notifications instead of held syncs
   double warmup_seconds = 1;  // not measured

@@ -3,7 +3,7 @@ homeport_library(cli_parts
   irc.cc output.cc
   LINK homeport_core nlohmann_json::nlohmann_json fmt::fmt PkgConfig::XXHASH)
 homeport_library(cli
-  accounts.cc bench.cc bench_names.cc chat.cc cluster.cc command_line.cc contact.cc coordination.cc record.cc demo.cc device.cc group.cc history.cc http_get.cc ids.cc import_irc.cc journal.cc local_cluster.cc
+  accounts.cc bench.cc bench_cluster.cc bench_names.cc chat.cc cluster.cc command_line.cc contact.cc coordination.cc record.cc demo.cc device.cc group.cc history.cc http_get.cc ids.cc import_irc.cc journal.cc local_cluster.cc
   make_cluster.cc make_region.cc messages.cc migrate.cc migrator.cc moving.cc names.cc progress.cc queue.cc
   queue_entries.cc queue_group.cc queue_report.cc queue_status.cc queue_verify.cc region.cc region_add.cc region_orders.cc send.cc status.cc supervisor.cc supervisor_growth.cc sync.cc up.cc up_state.cc user.cc dead_region.cc failover.cc failover_facts.cc failover_plan.cc
   rejoin.cc refill.cc drained_list.cc homecoming.cc who_moves.cc region_kill.cc region_ready.cc conflicts.cc

@@ -37,6 +37,7 @@ struct MessagesOptions {
   double rate = 0;
   size_t group = 0;
   uint64_t stored = 0;
+  bool settle = false;
   bool notified = false;
   bool wan = false;
   std::string from;
@@ -270,6 +271,7 @@ int BenchMessages(const Globals& globals, const MessagesOptions& options) {
     messages.rate = options.rate;
     messages.group = options.group;
     messages.stored = options.stored;
+    if (options.settle) messages.after_storing = [&] { return AwaitSettled(config); };
     messages.notified = options.notified;
     auto result = bench::RunMessagesBench(messages);
     if (!result.ok()) return PrintError("bench messages", result.status());
@@ -418,6 +420,8 @@ void AddMessagesBench(CommandLine& line, CLI::App* noun) {
   messages->add_option("--group", options->group, "All to one group of so many members");
   messages->add_option("--stored", options->stored,
                        "Inbox items of others that the receivers' region gets first");
+  messages->add_flag("--settle", options->settle,
+                     "After --stored, wait until all regions have replayed and compacted them");
   messages->add_flag("--notified", options->notified,
                      "Receivers wait for notifications, and sync then");
   messages->add_flag("--wan", options->wan,
@@ -463,19 +467,6 @@ void AddBenchEcho(CommandLine& line, CLI::App* noun) {
 }
 
 }  // namespace
-
-Result<ClusterConfig> ClusterToMeasure(const Globals& globals, bool wan,
-                                       std::unique_ptr<TemporaryCluster>* temporary) {
-  if (!globals.data.empty() || !globals.config.empty()) return LoadCluster(globals);
-  Say(fmt::format("no --data or --config: on a temporary cluster of two regions{}",
-                  wan ? " with a WAN box between them" : ""));
-  UpOptions up;
-  up.make.wan = wan;
-  up.make.regions = {"sh", "hk"};
-  up.processes = true;
-  ASSIGN_OR_RETURN(*temporary, TemporaryCluster::Start(up));
-  return (*temporary)->config();
-}
 
 void AddBench(CommandLine& line) {
   CLI::App* noun = line.AddNoun("bench", "Measure; bench/README.md");

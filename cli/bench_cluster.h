@@ -12,4 +12,7 @@ namespace homeport::cli {
 Result<ClusterConfig> ClusterToMeasure(const Globals& globals, bool wan,
                                        std::unique_ptr<TemporaryCluster>* temporary);
 
+// Until no region has anything left to replay or to compact. kUnavailable after half an hour.
+Status AwaitSettled(const ClusterConfig& config);
+
 }  // namespace homeport::cli
