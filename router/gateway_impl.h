@@ -16,6 +16,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <unordered_map>
 
 #include "core/messaging/commands.h"
 #include "core/messaging/snapshot.h"
@@ -165,8 +166,8 @@ struct Gateway::Impl {
   FollowJournal follow_journal;
   AccountIds account_ids;
   RepeatFilter repeats;
-  std::map<replicator::Ticket, PendingCommand> commands;
-  std::optional<replicator::Ticket> ids_asked;  // a block of them
+  std::unordered_map<replicator::Ticket, PendingCommand> commands;  // never walked
+  std::optional<replicator::Ticket> ids_asked;                      // a block of them
   std::map<replicator::Ticket, Origin> digests;
   std::map<replicator::Ticket, Origin> relay_reads;
   std::map<uint64_t, Origin> orders;  // by ticket

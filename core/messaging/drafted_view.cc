@@ -88,18 +88,18 @@ void DraftedView::CloseEntry() {
   for (const auto& [from, cursor] : open_consumed_) consumed_[from] = cursor;
   open_consumed_.clear();
   ++closed_;
-  in_flight_.push_back(std::move(open_keys_));
-  open_keys_.clear();
+  in_flight_.push_back(std::exchange(open_rows_, 0));
 }
 
 void DraftedView::Applied() {
   CHECK(!in_flight_.empty(), "Applied() is called once for each finished entry");
-  for (const std::string& key : in_flight_.front()) {
-    const auto at = drafted_.find(key);
+  for (size_t left = in_flight_.front(); left > 0; --left, rows_.pop_front()) {
+    const DraftedRow& applied = rows_.front();
+    const auto at = drafted_.find(applied.key);
     CHECK(at != drafted_.end(), "a row stays drafted until its last entry is applied");
-    if (--at->second.entries > 0) continue;
+    if (at->second != &applied.row) continue;
     drafted_.erase(at);
-    drafted_parked_.erase(key);
+    drafted_parked_.erase(applied.bytes);
   }
   in_flight_.pop_front();
   ++applied_;
@@ -121,10 +121,10 @@ void DraftedView::AgeCachesIfLarge() {
 // ---- rows
 
 void DraftedView::Drafted(const std::string& key, Row row) {
-  Drafting& drafting = drafted_[key];
-  drafting.row = std::move(row);
-  ++drafting.entries;
-  open_keys_.push_back(key);
+  const DraftedRow& drafted = rows_.emplace_back(key, std::move(row));
+  ++open_rows_;
+  drafted_.erase(drafted.key);  // its key there is a view of the row before, which goes sooner
+  drafted_.emplace(drafted.key, &drafted.row);
   if (static_cast<Table>(key[2]) != Table::kParked) return;
   drafted_parked_.insert(key);
   const auto from = parked_from_.find(TargetOfParkedKey(key));
@@ -132,8 +132,8 @@ void DraftedView::Drafted(const std::string& key, Row row) {
 }
 
 std::optional<Row> DraftedView::Find(const std::string& key) const {
-  const auto at = drafted_.find(key);
-  return at != drafted_.end() ? at->second.row : ReadRow(*store_, key);
+  const auto at = drafted_.find(HashedKey(key));
+  return at != drafted_.end() ? *at->second : ReadRow(*store_, key);
 }
 
 std::optional<std::string> DraftedView::FindLive(const std::string& key) const {
@@ -275,7 +275,7 @@ std::vector<std::string> DraftedView::ParkedKeys(Uin target, uint64_t bytes_max)
   auto drafted = drafted_parked_.lower_bound(from);
   const auto add_drafted_before = [&](std::string_view end) {
     for (; bytes < bytes_max && drafted != drafted_parked_.end() && *drafted < end; ++drafted) {
-      add(*drafted, drafted_.at(*drafted).row);
+      add(*drafted, *drafted_.at(HashedKey(*drafted)));
     }
   };
   const std::string end = PrefixEnd(prefix);

@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "core/aging_map.h"
+#include "core/hashed_key.h"
 #include "core/ids.h"
 #include "core/messaging/evaluator.h"
 #include "core/messaging/intents.h"
@@ -133,9 +134,13 @@ class DraftedView {
   void Consumed(Incarnation role, StreamId source, const Cursor& cursor);
 
  private:
-  struct Drafting {
-    Row row;
-    uint32_t entries = 0;  // in flight or open that wrote it
+  struct DraftedRow {
+    DraftedRow(const std::string& at, Row drafted)
+        : bytes(at), key(bytes), row(std::move(drafted)) {}
+    DraftedRow(const DraftedRow&) = delete;
+    const std::string bytes;  // of the key
+    const HashedKey key;
+    const Row row;
   };
   struct Owner {
     std::optional<Residence> residence;
@@ -149,13 +154,14 @@ class DraftedView {
   EvaluatorOptions options_;
   const StoreView* store_;
   const Takeovers takeovers_;
-  std::unordered_map<std::string, Drafting> drafted_;  // looked up, never walked
-  std::set<std::string> drafted_parked_;               // keys of parked rows in drafted_
-  std::unordered_map<Uin, std::string> parked_from_;   // no live parked row of it comes before
-  std::vector<std::string> open_keys_;
-  std::deque<std::vector<std::string>> in_flight_;
-  uint64_t closed_ = 0;   // entries
-  uint64_t applied_ = 0;  // of them
+  std::deque<DraftedRow> rows_;           // of the entries in flight, then of the open one
+  HashedMap<const Row*> drafted_;         // the last of them for each key; never walked
+  std::set<std::string> drafted_parked_;  // keys of parked rows in drafted_
+  std::unordered_map<Uin, std::string> parked_from_;  // no live parked row of it comes before
+  size_t open_rows_ = 0;
+  std::deque<size_t> in_flight_;  // how many rows each has
+  uint64_t closed_ = 0;           // entries
+  uint64_t applied_ = 0;          // of them
   AgingMap<Uin, Owner> owners_;
   uint64_t owners_aged_at_ = 0;  // closed_, then
   size_t members_cached_ = 0;

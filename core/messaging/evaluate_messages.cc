@@ -7,8 +7,7 @@ namespace homeport::core {
 // Messages from user to user.
 
 // Refuses what is known here to be impossible; what is not known is decided where `to` lives.
-Status Evaluator::Impl::CheckReceiver(const SendMessage& command) {
-  const Residence to = view.ResidenceOf(command.to);
+Status Evaluator::Impl::CheckReceiver(const SendMessage& command, const Residence& to) {
   if (to.at.home == Incarnation()) {
     return Status::BadRequest(fmt::format("{} is no uin", command.to.value()));
   }
@@ -68,7 +67,8 @@ CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
     result.message = first->message;
     return result;
   }
-  if (Status bad = CheckReceiver(command); !bad.ok()) return Refused(std::move(bad));
+  const Residence to = view.ResidenceOf(command.to);
+  if (Status bad = CheckReceiver(command, to); !bad.ok()) return Refused(std::move(bad));
 
   const MastershipEpoch epoch = view.ResidenceOf(command.from).at.epoch;
   result.message = MessageId(NewId());
@@ -87,7 +87,7 @@ CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
     }
   }
   Put(std::move(key), {epoch, kFirst}, EncodeRemembered(sent));
-  SendTo(command.to, std::move(intent));
+  SendTo(command.to, to.at, std::move(intent));
   return result;
 }
 

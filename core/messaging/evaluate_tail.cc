@@ -51,8 +51,7 @@ Status Evaluator::Impl::ReconcileEntry(StreamId tail, std::string_view payload) 
   return {};
 }
 
-void Evaluator::Impl::SendTo(Uin to, Intent intent) {
-  const HomeOf at = view.ResidenceOf(to).at;
+void Evaluator::Impl::SendTo(Uin to, const HomeOf& at, Intent intent) {
   draft->AddIntent(std::move(intent), {{at.home, ShardOf(to, options.shards), at.epoch, {to}}});
 }
 

@@ -180,7 +180,7 @@ struct Evaluator::Impl {
   CommandResult Create(AccountInfo account);
 
   Status CheckServed(Uin uin, AccountKind kind, std::string_view what);
-  Status CheckReceiver(const SendMessage& command);
+  Status CheckReceiver(const SendMessage& command, const Residence& to);
   // At the next place of its sender's own inbox, for all its devices. Answers the place.
   Version PutSent(const Message& message, Uin to);
   // A message, or its recall, to the devices of who sent it.
@@ -232,7 +232,8 @@ struct Evaluator::Impl {
   // ---- what a dead region had beyond the cut (evaluate_tail.cc)
 
   Status ReconcileEntry(StreamId tail, std::string_view payload);
-  void SendTo(Uin to, Intent intent);
+  void SendTo(Uin to, Intent intent) { SendTo(to, view.ResidenceOf(to).at, std::move(intent)); }
+  void SendTo(Uin to, const HomeOf& at, Intent intent);
   void SendNews(Uin owner, TailNews news);
   void CopyRow(TailRow row, const Takeover& death, WallMs written_at);
   void LearnTail(Uin owner, const TailNews& news);

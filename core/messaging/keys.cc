@@ -45,6 +45,7 @@ class KeyWriter {
   template <class T>
   KeyWriter& Number(T n) {
     char bytes[sizeof(T)];
+#pragma GCC unroll 8
     for (size_t i = 0; i < sizeof(T); ++i) {
       bytes[i] = static_cast<char>(n >> (8 * (sizeof(T) - 1 - i)));
     }
@@ -58,6 +59,7 @@ template <class T>
 T NumberAt(std::string_view key, size_t offset) {
   CHECK(offset + sizeof(T) <= key.size(), "a key has the shape of its table", key.size());
   T n = 0;
+#pragma GCC unroll 8
   for (size_t i = 0; i < sizeof(T); ++i) {
     n = static_cast<T>(n << 8 | static_cast<uint8_t>(key[offset + i]));
   }

@@ -1,5 +1,8 @@
 #include "core/messaging/rows.h"
 
+#include <bit>
+#include <cstring>
+
 #include "core/check.h"
 #include "core/codec.h"
 #include "core/messaging/row_codec.h"
@@ -12,19 +15,61 @@ std::optional<AccountKind> KindOf(uint8_t kind) {
   return static_cast<AccountKind>(kind);
 }
 
+// What stands before the value in a wire::Row of one segment (capnproto.org/encoding.html). A
+// message passes some twenty rows, and the library's builder and reader cost more to set up than
+// a row to copy. Rows that are laid out in any other way are left to the library.
+struct RowHead {
+  static constexpr size_t kWordBytes = 8;
+
+  static RowHead Of(const Stamp& stamp, bool deleted, uint64_t value_bytes) {
+    const uint64_t words = (sizeof(RowHead) + value_bytes - 1) / kWordBytes;
+    return {.segment_words = static_cast<uint32_t>(words),
+            .takeover = stamp.epoch.takeover,
+            .move = stamp.epoch.move,
+            .version = stamp.version.value(),
+            .deleted = deleted,
+            .value = 1 | uint64_t{2} << 32 | value_bytes << 35};
+  }
+  Stamp stamp() const { return {{takeover, move}, Version(version)}; }
+  size_t value_bytes() const { return value >> 35; }
+  size_t row_bytes() const { return (size_t{segment_words} + 1) * kWordBytes; }
+  bool operator==(const RowHead&) const = default;
+
+  uint32_t more_segments = 0;
+  uint32_t segment_words = 0;
+  uint64_t root = uint64_t{3} << 32 | uint64_t{1} << 48;  // a struct of 3 words and 1 pointer
+  uint32_t takeover = 0;
+  uint32_t move = 0;
+  uint64_t version = 0;
+  uint64_t deleted = 0;
+  uint64_t value = 0;  // points to a list of bytes, right behind it
+};
+static_assert(std::endian::native == std::endian::little && sizeof(RowHead) == 48);
+
+std::optional<RowHead> HeadOf(std::string_view row) {
+  RowHead head;
+  if (row.size() < sizeof head) return std::nullopt;
+  std::memcpy(&head, row.data(), sizeof head);
+  const bool is_usual = head == RowHead::Of(head.stamp(), head.deleted != 0, head.value_bytes());
+  return is_usual && row.size() == head.row_bytes() ? std::optional(head) : std::nullopt;
+}
+
 }  // namespace
 
 std::string EncodeRow(const Stamp& stamp, bool deleted, std::string_view value) {
-  return Encode<wire::Row>([&](wire::Row::Builder row) {
-    row.setTakeover(stamp.epoch.takeover);
-    row.setMove(stamp.epoch.move);
-    row.setVersion(stamp.version.value());
-    row.setDeleted(deleted);
-    row.setValue(Data(value));
-  });
+  const RowHead head = RowHead::Of(stamp, deleted, value.size());
+  CHECK(head.value_bytes() == value.size(), "a value fits into an entry", value.size());
+  std::string row(head.row_bytes(), '\0');
+  std::memcpy(row.data(), &head, sizeof head);
+  value.copy(row.data() + sizeof head, value.size());
+  return row;
 }
 
 std::optional<Row> DecodeRow(std::string_view bytes) {
+  if (const std::optional<RowHead> head = HeadOf(bytes)) {
+    return Row{head->stamp(), head->deleted != 0,
+               std::string(bytes.substr(sizeof(RowHead), head->value_bytes()))};
+  }
   Row out;
   const Status status = Decode<wire::Row>(bytes, [&](wire::Row::Reader row) -> Status {
     out.stamp = {{row.getTakeover(), row.getMove()}, Version(row.getVersion())};
@@ -37,13 +82,9 @@ std::optional<Row> DecodeRow(std::string_view bytes) {
 }
 
 std::optional<Stamp> StampOfRow(std::string_view bytes) {
-  Stamp stamp;
-  const Status status = Decode<wire::Row>(bytes, [&](wire::Row::Reader row) -> Status {
-    stamp = {{row.getTakeover(), row.getMove()}, Version(row.getVersion())};
-    return {};
-  });
-  if (!status.ok()) return std::nullopt;
-  return stamp;
+  if (const std::optional<RowHead> head = HeadOf(bytes)) return head->stamp();
+  const std::optional<Row> row = DecodeRow(bytes);
+  return row.has_value() ? std::optional(row->stamp) : std::nullopt;
 }
 
 std::optional<Row> ReadRow(const StoreView& store, std::string_view key) {
@@ -96,12 +137,12 @@ std::optional<AccountInfo> DecodeAccount(std::string_view bytes) {
   return DecodeValue<wire::Account, AccountInfo>(bytes, [](auto in, AccountInfo* out) -> Status {
     const auto kind = KindOf(in.getKind());
     if (!kind.has_value()) return Status::BadRequest("unknown account kind");
-    *out = {Uin(in.getUin()),
-            *kind,
-            std::string(View(in.getName())),
-            Incarnation(in.getHome()),
-            {in.getTakeover(), in.getMove()},
-            in.getCreatedAtMs()};
+    out->uin = Uin(in.getUin());
+    out->kind = *kind;
+    out->name = View(in.getName());
+    out->home = Incarnation(in.getHome());
+    out->epoch = {in.getTakeover(), in.getMove()};
+    out->created_at_ms = in.getCreatedAtMs();
     out->owner = Uin(in.getOwner());
     out->title = View(in.getTitle());
     out->closed = in.getClosed();

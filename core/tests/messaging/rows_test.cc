@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "core/codec.h"
 #include "core/messaging/intents.h"
 #include "core/messaging/keys.h"
 #include "core/messaging/records.h"
@@ -211,6 +212,54 @@ TEST(RowsTest, RoundTrip) {
   EXPECT_FALSE(group.message.has_value());
   EXPECT_EQ(group.group, Uin(8));
   EXPECT_EQ(group.group_seq, 9u);
+}
+
+std::string RowByLibrary(bool deleted, std::string_view value) {
+  return Encode<wire::Row>([&](wire::Row::Builder row) {
+    row.setTakeover(kStamp.epoch.takeover);
+    row.setMove(kStamp.epoch.move);
+    row.setVersion(kStamp.version.value());
+    row.setDeleted(deleted);
+    row.setValue(Data(value));
+  });
+}
+
+// Whatever the bytes are, DecodeRow says of them what the library does.
+void ExpectReadAsByLibrary(std::string_view bytes) {
+  std::optional<std::string> expected;
+  const Status read = Decode<wire::Row>(bytes, [&](wire::Row::Reader row) -> Status {
+    const Stamp stamp{{row.getTakeover(), row.getMove()}, Version(row.getVersion())};
+    expected = EncodeRow(stamp, row.getDeleted(), View(row.getValue()));
+    EXPECT_EQ(StampOfRow(bytes), stamp);
+    return {};
+  });
+  const std::optional<Row> row = DecodeRow(bytes);
+  ASSERT_EQ(row.has_value(), read.ok());
+  if (!read.ok()) return;
+  EXPECT_EQ(EncodeRow(row->stamp, row->deleted, row->value), expected);
+}
+
+TEST(RowsTest, AreCapnProtoByteForByte) {
+  for (size_t size = 0; size < 40; ++size) {
+    const std::string value(size, 'v');
+    EXPECT_EQ(EncodeRow(kStamp, size % 3 == 0, value), RowByLibrary(size % 3 == 0, value));
+  }
+  const std::string large(5000, 'v');  // the library gives it a second segment
+  for (const std::string& row : {RowByLibrary(false, large), EncodeRow(kStamp, false, large)}) {
+    ExpectReadAsByLibrary(row);
+    EXPECT_EQ(DecodeRow(row).value().value, large);
+  }
+}
+
+TEST(RowsTest, DamagedOnesAreReadAsTheLibraryReadsThem) {
+  const std::string row = EncodeRow(kStamp, false, "eleven byte");
+  for (size_t bit = 0; bit < 8 * row.size(); ++bit) {
+    SCOPED_TRACE(bit);
+    std::string damaged = row;
+    damaged[bit / 8] ^= static_cast<char>(1 << bit % 8);
+    ExpectReadAsByLibrary(damaged);
+    ExpectReadAsByLibrary(row.substr(0, bit / 8));
+  }
 }
 
 TEST(RowsTest, RoundTripPendingIntents) {
