@@ -96,15 +96,20 @@ void BufferedStore::Hand() {
   std::swap(waiting_, writing_);
   if (options_.background == nullptr) return;
   under_way_ = true;
-  options_.background->Start([this] { return store_->Write(writing_->ToBatch()); });
+  options_.background->Start([this] { return WriteBelow(); });
 }
 
 // Ok: nothing is on the way any more.
 Status BufferedStore::Settle() {
   const bool is_written = std::exchange(under_way_, false) && options_.background->Wait().ok();
-  if (!is_written && !writing_->empty()) RETURN_IF_ERROR(store_->Write(writing_->ToBatch()));
+  if (!is_written && !writing_->empty()) RETURN_IF_ERROR(WriteBelow());
   writing_->Clear();
   return {};
+}
+
+Status BufferedStore::WriteBelow() const {
+  return options_.write_layer ? options_.write_layer(*writing_)
+                              : store_->Write(writing_->ToBatch());
 }
 
 Status BufferedStore::Drain() {

@@ -15,6 +15,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,6 +40,8 @@ struct BufferedStoreOptions {
   bool (*is_put_once)(std::string_view key) = [](std::string_view) { return false; };
   // Outlives the store, and is its alone; without it whoever writes waits.
   BackgroundJob* background = nullptr;
+  // Instead of Write, for a store below that needs no copy of each row in a batch.
+  std::function<Status(const StoreLayer&)> write_layer = nullptr;
 };
 
 class BufferedStore : public Store {
@@ -67,6 +70,7 @@ class BufferedStore : public Store {
   void UpdateRead(const HashedKey& key, const std::optional<std::string>& value);
   void Hand();
   Status Settle();
+  Status WriteBelow() const;
 
   const BufferedStoreOptions options_;
   Store* const store_;

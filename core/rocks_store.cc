@@ -12,8 +12,10 @@
 
 #include <cstdarg>
 #include <cstdio>
+#include <functional>
 
 #include "core/log.h"
+#include "core/store_layer.h"
 
 namespace homeport::core {
 namespace {
@@ -32,15 +34,6 @@ rocksdb::Slice Slice(std::string_view bytes) {
 }
 std::string_view View(const rocksdb::Slice& slice) {
   return {slice.data(), slice.size()};
-}
-
-// As RocksDB encodes it: a kind and two sizes for each row.
-size_t BytesAbout(const WriteBatch& batch) {
-  size_t bytes = 0;
-  for (const WriteBatch::Op& op : batch.ops()) {
-    bytes += 8 + op.key.size() + (op.value ? op.value->size() : 0);
-  }
-  return bytes;
 }
 
 // The database's warnings, as lines of our own log. RocksDB's own log file would lie on the store's
@@ -129,18 +122,13 @@ class RocksStoreOnDisk final : public RocksStore {
   }
 
   Status Write(const WriteBatch& batch) override {
-    if (batch.empty()) return {};
-    rocksdb::WriteBatch ops(BytesAbout(batch));
-    for (const WriteBatch::Op& op : batch.ops()) {
-      const rocksdb::Status status =
-          op.value ? ops.Put(Slice(op.key), Slice(*op.value)) : ops.Delete(Slice(op.key));
-      if (!status.ok()) return Failed("write to", status);
-    }
-    rocksdb::WriteOptions options;
-    options.disableWAL = durable_at_ == DurableAt::kFlush;
-    options.sync = durable_at_ == DurableAt::kWrite;
-    const rocksdb::Status status = db_->Write(options, &ops);
-    return status.ok() ? Status() : Failed("write to", status);
+    for (const WriteBatch::Op& op : batch.ops()) Add(op.key, op.value);
+    return WriteAdded();
+  }
+
+  Status WriteLayer(const StoreLayer& layer) override {
+    layer.ForEach(std::bind_front(&RocksStoreOnDisk::Add, this));
+    return WriteAdded();
   }
 
   Status Flush() override {
@@ -162,8 +150,11 @@ class RocksStoreOnDisk final : public RocksStore {
   }
 
   uint64_t RowsAbout() const override {
-    uint64_t rows = 0;
-    return db_->GetIntProperty(rocksdb::DB::Properties::kEstimateNumKeys, &rows) ? rows : 0;
+    return Property(rocksdb::DB::Properties::kEstimateNumKeys);
+  }
+
+  uint64_t CompactionDebtBytes() const override {
+    return Property(rocksdb::DB::Properties::kEstimatePendingCompactionBytes);
   }
 
  private:
@@ -181,6 +172,27 @@ class RocksStoreOnDisk final : public RocksStore {
     std::unique_ptr<rocksdb::Iterator> row;
   };
 
+  void Add(std::string_view key, std::optional<std::string_view> value) {
+    const rocksdb::Status status =
+        value ? added_.Put(Slice(key), Slice(*value)) : added_.Delete(Slice(key));
+    CHECK(status.ok(), "no row has 4 GiB", status.ToString());
+  }
+
+  Status WriteAdded() {
+    if (added_.Count() == 0) return {};
+    rocksdb::WriteOptions options;
+    options.disableWAL = durable_at_ == DurableAt::kFlush;
+    options.sync = durable_at_ == DurableAt::kWrite;
+    const rocksdb::Status status = db_->Write(options, &added_);
+    added_.Clear();
+    return status.ok() ? Status() : Failed("write to", status);
+  }
+
+  uint64_t Property(const std::string& name) const {
+    uint64_t value = 0;
+    return db_->GetIntProperty(name, &value) ? value : 0;
+  }
+
   Status Failed(const char* what, const rocksdb::Status& status) const {
     return Status::Io(
         fmt::format("cannot {} the store in {}: {}; check the disk and its free space", what, dir_,
@@ -197,6 +209,7 @@ class RocksStoreOnDisk final : public RocksStore {
   const std::string dir_;
   const DurableAt durable_at_;
   const std::unique_ptr<rocksdb::DB> db_;
+  rocksdb::WriteBatch added_;  // of the write in hand; kept for its memory
 };
 
 }  // namespace

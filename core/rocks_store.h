@@ -11,6 +11,8 @@
 
 namespace homeport::core {
 
+class StoreLayer;
+
 enum class DurableAt : uint8_t {
   kFlush,  // a crash forgets what was written since
   kWrite,  // a batch is on disk before Write returns: for what no stream holds
@@ -23,12 +25,16 @@ class RocksStore : public Store {
   static Result<std::unique_ptr<RocksStore>> Open(const std::string& dir,
                                                   uint64_t memtable_bytes = 64 << 20,
                                                   DurableAt durable_at = DurableAt::kFlush);
+  // As Write(layer.ToBatch()).
+  virtual Status WriteLayer(const StoreLayer& layer) = 0;
   // After a full disk: tries to go on. Ok when the database accepts writes.
   virtual Status Resume() = 0;
   // Copies all that it has now into the new directory `dir`, on the same disk: hard links, after a
   // flush. From any thread.
   virtual Status Checkpoint(const std::string& dir) = 0;
   virtual uint64_t RowsAbout() const = 0;
+  // What compactions have yet to rewrite, about. Writes are slowed down when it is 64 GiB.
+  virtual uint64_t CompactionDebtBytes() const = 0;
 };
 
 }  // namespace homeport::core

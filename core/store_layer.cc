@@ -147,18 +147,23 @@ std::optional<std::pair<std::string, std::string>> StoreLayer::Last(const StoreV
   return stored;
 }
 
-WriteBatch StoreLayer::ToBatch() const {
+void StoreLayer::ForEach(
+    const std::function<void(std::string_view, std::optional<std::string_view>)>& visit) const {
   Ascending gathered;
+  gathered.reserve(changes_.size());
   const Range changes = Between("", "", &gathered);
+  for (auto next = changes.first; next != changes.end; ++next) visit((*next)->key, (*next)->value);
+}
+
+WriteBatch StoreLayer::ToBatch() const {
   WriteBatch batch;
-  for (auto next = changes.first; next != changes.end; ++next) {
-    const Change& change = **next;
-    if (change.value.has_value()) {
-      batch.Put(std::string(change.key), std::string(*change.value));
+  ForEach([&](std::string_view key, std::optional<std::string_view> value) {
+    if (value.has_value()) {
+      batch.Put(std::string(key), std::string(*value));
     } else {
-      batch.Delete(std::string(change.key));
+      batch.Delete(std::string(key));
     }
-  }
+  });
   return batch;
 }
 

@@ -37,7 +37,9 @@ class StoreLayer {
   std::optional<std::pair<std::string, std::string>> Last(const StoreView& below,
                                                           std::string_view first,
                                                           std::string_view end) const;
-  // All of it, ascending by key.
+  // All of it, ascending by key. No value: it deletes the key.
+  void ForEach(
+      const std::function<void(std::string_view, std::optional<std::string_view>)>& visit) const;
   WriteBatch ToBatch() const;
 
   bool empty() const { return changes_.empty(); }

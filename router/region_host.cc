@@ -124,6 +124,13 @@ bool IsReadAgain(std::string_view key) {
   return table != core::Table::kRemembered && !core::IsIntentKey(key);
 }
 
+core::BufferedStoreOptions BufferOptionsOf(core::RocksStore* store, core::BackgroundJob* writer) {
+  return {.is_read_again = IsReadAgain,
+          .is_put_once = core::IsIntentKey,
+          .background = writer,
+          .write_layer = std::bind_front(&core::RocksStore::WriteLayer, store)};
+}
+
 // Whether some shard's writer has so much under way that mending had better wait.
 bool AppendsAreBusy(const replicator::RegionStatus& status) {
   return std::any_of(status.shards.begin(), status.shards.end(), [](const auto& shard) {
@@ -239,9 +246,7 @@ RegionHostImpl::RegionHostImpl(core::Context& context, const RegionHostOptions& 
       metrics_(registry_, config_, self_),
       wakeup_(std::move(wakeup)),
       directory_(std::move(directory)),
-      rows_(directory_.store.get(), {.is_read_again = IsReadAgain,
-                                     .is_put_once = core::IsIntentKey,
-                                     .background = &row_writer_}),
+      rows_(directory_.store.get(), BufferOptionsOf(directory_.store.get(), &row_writer_)),
       flusher_(directory_.store.get(),
                [this](double seconds, bool ok) {
                  metrics_.ObserveFlush(seconds, ok);
@@ -694,6 +699,7 @@ void RegionHostImpl::Publish(Instant now) {
   figures.queue_sends_dropped = queues_.sends_dropped();
   figures.queue_malformed = queues_.malformed();
   figures.relay_bytes = directory_.relay->bytes();
+  figures.compaction_debt_bytes = directory_.store->CompactionDebtBytes();
   if (const auto free = core::DiskFreeBytes(directory_.dir); free.ok()) {
     figures.disk_free_bytes = *free;
   }

@@ -12,6 +12,7 @@
 #include "core/buffered_store.h"
 #include "core/memory_store.h"
 #include "core/rocks_store.h"
+#include "core/store_layer.h"
 
 namespace homeport::core {
 namespace {
@@ -225,6 +226,20 @@ TEST(RocksStoreTest, KeepsRowsOverACleanStop) {
   auto store = RocksStore::Open(directory.path());
   ASSERT_TRUE(store.ok()) << store.status();
   EXPECT_EQ((*store)->Get("a"), "1");
+}
+
+TEST(RocksStoreTest, WritesALayerWithItsDeletes) {
+  const TemporaryDirectory directory;
+  const auto store = RocksStore::Open(directory.path()).value();
+  ASSERT_TRUE(store->Write(Put("gone", "1")).ok());
+  StoreLayer layer(1024);
+  layer.Add(HashedKey("gone"), std::nullopt, false);
+  layer.Add(HashedKey("empty"), "", false);
+  layer.Add(HashedKey("full"), "2", false);
+  ASSERT_TRUE(store->WriteLayer(layer).ok());
+  EXPECT_EQ(store->Get("gone"), std::nullopt);
+  EXPECT_EQ(store->Get("empty"), "");
+  EXPECT_EQ(store->Get("full"), "2");
 }
 
 // On a full disk a log file of RocksDB's own ended the process (tests/e2e/full_disk_test.py).
