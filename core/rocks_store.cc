@@ -1,7 +1,9 @@
 #include "core/rocks_store.h"
 
+#include <endian.h>
 #include <fmt/format.h>
 #include <rocksdb/cache.h>
+#include <rocksdb/comparator.h>
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
@@ -10,8 +12,11 @@
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_batch.h>
 
+#include <algorithm>
+#include <compare>
 #include <cstdarg>
 #include <cstdio>
+#include <cstring>
 #include <functional>
 
 #include "core/log.h"
@@ -35,6 +40,37 @@ rocksdb::Slice Slice(std::string_view bytes) {
 std::string_view View(const rocksdb::Slice& slice) {
   return {slice.data(), slice.size()};
 }
+
+// RocksDB's own order, under its name, eight bytes at a time: keys are a few big-endian numbers,
+// too short for a call of memcmp to pay, and each row that is written is compared dozens of times.
+class KeyOrder final : public rocksdb::Comparator {
+ public:
+  int Compare(const rocksdb::Slice& a, const rocksdb::Slice& b) const override {
+    const size_t common = std::min(a.size(), b.size());
+    if (common < kWordBytes) return a.compare(b);
+    for (size_t next = 0; next < common; next += kWordBytes) {
+      const size_t at = std::min(next, common - kWordBytes);  // the last two words may overlap
+      const std::strong_ordering order = WordAt(a, at) <=> WordAt(b, at);
+      if (order != 0) return order < 0 ? -1 : 1;
+    }
+    return (a.size() > common) - (b.size() > common);
+  }
+  const char* Name() const override { return bytewise_->Name(); }
+  void FindShortestSeparator(std::string* start, const rocksdb::Slice& limit) const override {
+    bytewise_->FindShortestSeparator(start, limit);
+  }
+  void FindShortSuccessor(std::string* key) const override { bytewise_->FindShortSuccessor(key); }
+  bool CanKeysWithDifferentByteContentsBeEqual() const override { return false; }
+
+ private:
+  static constexpr size_t kWordBytes = sizeof(uint64_t);
+  static uint64_t WordAt(const rocksdb::Slice& key, size_t at) {
+    uint64_t word = 0;
+    std::memcpy(&word, key.data() + at, sizeof word);
+    return be64toh(word);
+  }
+  const rocksdb::Comparator* const bytewise_ = rocksdb::BytewiseComparator();
+};
 
 // The database's warnings, as lines of our own log. RocksDB's own log file would lie on the store's
 // disk: when that is full, a second line that cannot be written ends the process, by an assertion
@@ -62,7 +98,9 @@ rocksdb::Options DatabaseOptions(const std::string& dir, uint64_t memtable_bytes
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBitsPerKey));
   table.format_version = 5;
 
+  static const KeyOrder* const order = new KeyOrder;  // RocksDB's threads outlive main
   rocksdb::Options options;
+  options.comparator = order;
   options.create_if_missing = true;
   options.paranoid_checks = true;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));

@@ -8,6 +8,7 @@
 #include <fstream>
 #include <map>
 #include <random>
+#include <set>
 
 #include "core/buffered_store.h"
 #include "core/memory_store.h"
@@ -125,6 +126,27 @@ TEST_P(StoreTest, ScansFromFirstUpToEnd) {
   EXPECT_EQ(ScanAll(*store_, "", "").size(), 4u);
   EXPECT_TRUE(ScanAll(*store_, "d", "b").empty());
   EXPECT_TRUE(ScanAll(*store_, "b", "b").empty());
+}
+
+TEST_P(StoreTest, KeysOfAllLengthsAreInTheOrderOfTheirBytes) {
+  std::set<std::string> keys;
+  for (size_t size = 1; size <= 26; ++size) {
+    for (size_t at = 0; at < size; ++at) {
+      for (const char byte : {'\0', 'k', '\x80', '\xff'}) {
+        keys.insert(std::string(size, 'k').replace(at, 1, 1, byte));
+      }
+    }
+  }
+  WriteBatch batch;
+  for (const std::string& key : keys) batch.Put(key, "");
+  ASSERT_TRUE(store_->Write(batch).ok());
+  ASSERT_TRUE(store_->Flush().ok());
+  std::vector<std::string> found;
+  store_->Scan("", "", [&](std::string_view key, std::string_view) {
+    found.emplace_back(key);
+    return true;
+  });
+  EXPECT_EQ(found, std::vector(keys.begin(), keys.end()));
 }
 
 TEST_P(StoreTest, ScanEndsWhenTheVisitorSaysSo) {
