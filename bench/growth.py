@@ -1,0 +1,46 @@
+#!/usr/bin/env python3
+"""Messages a second while the store grows: `bench/growth.py [MESSAGES [REGIONS]]`, with HOMEPORT_BIN=build/bin.
+
+One-to-one messages inside sh at full speed, until MESSAGES (10 million) are stored; no compaction is waited for. The other
+REGIONS (`sh,hk`; default: none) replay them on the same processors. The last column does not depend on how busy the host is.
+"""
+
+import glob
+import os
+import sys
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, "..", "tests", "e2e"))
+
+import cluster as c  # noqa: E402
+
+SECONDS = 20
+
+
+def ticks(pid, thread=""):
+    """Processor time of the threads whose names begin so."""
+    total = 0
+    for path in glob.glob(f"/proc/{pid}/task/*/stat"):
+        with open(path) as file:
+            name, fields = file.read().split("(", 1)[1].rsplit(")", 1)
+        if name.startswith(thread):
+            total += sum(map(int, fields.split()[11:13]))
+    return total
+
+
+def main():
+    messages = int(sys.argv[1]) if len(sys.argv) > 1 else 10_000_000
+    with c.Cluster(regions=sys.argv[2] if len(sys.argv) > 2 else "sh") as cluster:
+        daemon = cluster.find("region", "sh")["pid"]
+        print("STORED BEFORE  MESSAGES/S  COMPACTION, OF THE DAEMON'S TIME")
+        stored = 0
+        while stored < messages:
+            spent, compacting = ticks(daemon), ticks(daemon, "rocksdb:low")
+            run = cluster.json("bench", "messages", "--seconds", SECONDS, "--inflight", 1024, "--senders", 256,
+                               "--from", "sh", "--to", "sh")["runs"][0]
+            share = (ticks(daemon, "rocksdb:low") - compacting) / (ticks(daemon) - spent)
+            print(f"{stored:13,}  {run['messages_per_s']:10,.0f}  {share:10.0%}", flush=True)
+            stored += run["messages"]
+
+
+main()
