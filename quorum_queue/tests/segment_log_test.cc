@@ -18,6 +18,7 @@
 #include "quorum_queue/record_offsets.h"
 #include "quorum_queue/segment_format.h"
 #include "quorum_queue/tests/temp_dir.h"
+#include "quorum_queue/tests/test_log.h"
 
 // In the place of the C library's: a disk that fails on demand, on the thread of the test.
 namespace {
@@ -51,59 +52,6 @@ namespace {
 using core::Code;
 using core::SharedBytes;
 using core::Status;
-
-struct Seen {
-  uint64_t number;
-  std::string header;
-  uint64_t body_size;
-  bool operator==(const Seen&) const = default;
-};
-
-// A log with small segments, and what its last Open replayed.
-struct TestLog {
-  explicit TestLog(std::string dir) {
-    options.dir = std::move(dir);
-    options.segment_bytes = 256 << 10;
-    options.record_bytes_max = 16 << 10;
-    options.prepared_segments = 1;
-    options.retry_after = std::chrono::milliseconds(5);
-  }
-  Status Open() {
-    log.reset();
-    seen.clear();
-    report = {};
-    auto opened = SegmentLog::Open(
-        options,
-        [this](RecordNumber number, std::string_view header, uint64_t body_size) {
-          seen.push_back({number.value(), std::string(header), body_size});
-          return Status::Ok();
-        },
-        &report);
-    if (!opened.ok()) return opened.status();
-    log = std::move(*opened);
-    return Status::Ok();
-  }
-  RecordNumber Append(const std::string& header, const std::string& body) {
-    if (log->NeedsSegment()) {
-      Status started = log->StartSegment();
-      EXPECT_TRUE(started.ok()) << started;
-    }
-    return AppendHere(header, body);
-  }
-  RecordNumber AppendHere(const std::string& header, const std::string& body) {
-    return log->Append(header, SharedBytes(body), XXH3_64bits(body.data(), body.size()));
-  }
-  std::vector<std::string> Headers() const {
-    std::vector<std::string> headers;
-    for (const Seen& record : seen) headers.push_back(record.header);
-    return headers;
-  }
-
-  SegmentLogOptions options;
-  std::vector<Seen> seen;
-  RecoveryReport report;
-  std::unique_ptr<SegmentLog> log;
-};
 
 std::string First(const std::string& dir) {
   return dir + "/" + SegmentName(1);
