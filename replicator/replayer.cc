@@ -72,7 +72,7 @@ void Replayer::Follow(Instant now, Outbox* out) {
 void Replayer::SetReplicas(Instant now, std::vector<uint8_t> replicas, Outbox* out) {
   if (replicas == replicas_) return;
   replicas_ = std::move(replicas);
-  if (reader_ == nullptr || begins_at_.has_value()) return;
+  if (reader_ == nullptr || needs_bootstrap()) return;
   Follow(now, out);  // what the reader before was sent and has not got comes again
 }
 
@@ -266,6 +266,12 @@ std::optional<Instant> Replayer::NextDeadline() const {
   return first;
 }
 
+bool Replayer::needs_bootstrap() const {
+  if (!begins_at_.has_value() || received_ + 1 >= *begins_at_) return false;
+  const core::Takeovers* known = options_.context.takeovers;
+  return known == nullptr || received_ < known->CutOf(options_.stream);
+}
+
 StreamLag Replayer::Lag() const {
   StreamLag lag;
   lag.stream = options_.stream;
@@ -278,7 +284,7 @@ StreamLag Replayer::Lag() const {
     lag.heard = reader.heard;
   }
   lag.applied_written_at = applier_.written_at();
-  lag.begins_at = begins_at_;
+  if (needs_bootstrap()) lag.begins_at = begins_at_;
   lag.held_nowhere = held_nowhere_;
   return lag;
 }

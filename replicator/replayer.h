@@ -86,7 +86,8 @@ class Replayer {
   }
   std::optional<Instant> NextDeadline() const;
   StreamLag Lag() const;
-  bool needs_bootstrap() const { return begins_at_.has_value(); }
+  // The next entry is gone at its home, and counts: it is not beyond a cut.
+  bool needs_bootstrap() const;
   // The relay log still lacks entries that the store has.
   bool lacks_relay() const { return unrelayed_ != Seq(0); }
   // Whose snapshot the store had them from. 0: not known.

@@ -302,6 +302,22 @@ TEST(ReplayerTest, SaysThatItNeedsABootstrapWhenEntriesAreGone) {
   EXPECT_EQ(bench.replayer->Lag().begins_at, Seq(51));
 }
 
+TEST(ReplayerTest, NeedsNoBootstrapForWhatTheDeadHadBeyondTheirCut) {
+  for (const uint64_t cut : {0, 7}) {
+    core::Takeovers takeovers;
+    Bench bench;
+    bench.options.context.takeovers = &takeovers;
+    bench.Start();
+    for (int n = 0; n < 3; ++n) bench.AnswerOutcome(qq::ReadOutcome::kTrimmed, 50);
+    bench.replayer->Stop();
+    EXPECT_TRUE(bench.replayer->needs_bootstrap()) << "the attempt may be aborted";
+    ASSERT_TRUE(
+        takeovers.Learn({1, {kStream.incarnation()}, Incarnation(1), {{kStream, Seq(cut)}}}).ok());
+    EXPECT_EQ(bench.replayer->needs_bootstrap(), cut > 0);
+    EXPECT_EQ(bench.replayer->Lag().begins_at.has_value(), cut > 0);
+  }
+}
+
 // A store that has the stream up to `through` from a snapshot.
 void BeginWithSnapshot(Bench* bench, uint64_t through) {
   core::WriteBatch batch;

@@ -283,7 +283,6 @@ def accepting_missing_entries(m):
     missing = re.search(r"--max-missing[ =](\d+)", said)
     c.check(missing, said)
     m.run(*apply, "--max-missing", missing[1])
-    m.restart("hk")  # it says NEEDS BOOTSTRAP until then
     m.await_ready("hk")
     m.run("region", "failover", "verify", "sh")
 
