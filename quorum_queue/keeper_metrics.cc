@@ -56,26 +56,26 @@ KeeperMetrics::KeeperMetrics(prometheus::Registry& registry, const std::string& 
       notes_(Counters(registry, "mender_notes_total", "Rare branches of the mender, by kind.")),
       region_(region) {}
 
+void KeeperMetrics::SetLacking(ReplicaSlot replica, uint64_t entries, uint64_t bytes) {
+  const auto [found, is_new] = by_replica_.try_emplace(replica);
+  if (is_new) {
+    const prometheus::Labels labels = {
+        {"region", region_},
+        {"group", std::to_string(replica.group)},
+        {"replica", std::to_string(NumberOf(GroupId(replica.group), replica.slot) + 1)}};
+    found->second = {&lacking_entries_.Add(labels), &lacking_bytes_.Add(labels)};
+  }
+  found->second.first->Set(static_cast<double>(entries));
+  found->second.second->Set(static_cast<double>(bytes));
+}
+
 void KeeperMetrics::Update(const QueueKeeperStatus& status) {
   // Until every stream was looked at, what is not known to be lacking is not known to be there.
-  for (auto& [slot, gauges] : by_replica_) {
-    if (!status.complete) break;
-    gauges.first->Set(0);
-    gauges.second->Set(0);
+  if (status.complete) {
+    for (const auto& [replica, gauges] : by_replica_) SetLacking(replica, 0, 0);
+    for (const auto& [replica, life] : status.lives) SetLacking(replica, 0, 0);
   }
-  for (const ReplicaLack& lack : status.lacking) {
-    const auto [found, is_new] = by_replica_.try_emplace(lack.replica);
-    if (is_new) {
-      const prometheus::Labels labels = {
-          {"region", region_},
-          {"group", std::to_string(lack.replica.group)},
-          {"replica",
-           std::to_string(NumberOf(GroupId(lack.replica.group), lack.replica.slot) + 1)}};
-      found->second = {&lacking_entries_.Add(labels), &lacking_bytes_.Add(labels)};
-    }
-    found->second.first->Set(static_cast<double>(lack.entries));
-    found->second.second->Set(static_cast<double>(lack.bytes));
-  }
+  for (const ReplicaLack& lack : status.lacking) SetLacking(lack.replica, lack.entries, lack.bytes);
   if (status.complete || status.held_nowhere > 0) {
     held_nowhere_.Set(static_cast<double>(status.held_nowhere));
   }

@@ -22,6 +22,7 @@ class KeeperMetrics {
   void Count(std::string_view note);
 
  private:
+  void SetLacking(ReplicaSlot replica, uint64_t entries, uint64_t bytes);
   void UpdateDraining(const QueueKeeperStatus& status);
 
   prometheus::Family<prometheus::Gauge>& lacking_entries_;

@@ -85,8 +85,8 @@ void ShardPrimary::StepWriter(Instant now, qq::WriterEvent event, Outbox* out) {
     } else if (auto* stopped = std::get_if<qq::StoppedEffect>(&effect)) {
       out->Warn("fenced", fmt::format("stream={} by={}", stream(), stopped->by));
       out->Stop(
-          fmt::format("another process took over stream {} of this region with writer epoch "
-                      "{}; this one is out for good",
+          fmt::format("stream {} was fenced with writer epoch {}: a replica's disk was replaced "
+                      "(start this daemon again), or another daemon of this region runs",
                       stream(), stopped->by));
     }
   }

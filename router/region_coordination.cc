@@ -108,6 +108,7 @@ core::Result<IdRange> JoinCoordination(core::Context& context, const core::Clust
   if (joined.ok()) RETURN_IF_ERROR(CheckNotTakenOver(store, config, region, wait));
   if (!joined.ok()) {
     RETURN_IF_ERROR(GoOnWithout(config, region, *grants, joined));
+    core::LogWarn("ids_not_reserved", {{"region", region.name}, {"why", joined.ToString()}});
     return IdRange();
   }
   if (config.coordination.fence == core::Fence::kLease &&

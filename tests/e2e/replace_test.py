@@ -47,7 +47,7 @@ def story(cluster):
         sender.join()
         c.check(sender.failed is None, f"sending failed: {sender.failed}")
         c.wait_for("every replica has every entry",
-                   lambda: metric(daemon, "homeport_queue_under_replicated_entries") in (0, None)
+                   lambda: metric(daemon, "homeport_queue_under_replicated_entries") == 0
                    and (metric(daemon, "homeport_queue_looks_complete") or 0) == 1
                    and mending(cluster) == {"complete": True, "held_nowhere": 0, "lacking": []}, 180)
 

@@ -48,6 +48,7 @@ def carol_has_the_words(m):
 
 
 def replicas_die(m):
+    m.await_metric("sh", "homeport_queue_under_replicated_entries", 0)
     m.stop(m.machine("sh", 1), kill=True)
     m.run("record", "put", "alice", "notes", "one", "acknowledged")
     m.stop(m.machine("sh", 2), kill=True)
@@ -193,6 +194,7 @@ def starting_without_the_store(m):
     m.stop(COORDINATOR, kill=True)
     m.restart("sh")
     m.await_log("sh", "coordination_away")
+    m.await_log("sh", "ids_not_reserved")
     m.await_ready("sh")
     talks(m)
     m.refused(19, "coordination", "region", "failover", "plan", "sh", "--to", "hk", "--timeout", 1)
