@@ -80,6 +80,7 @@ class Run:
         self.timeline = []
         self.findings = []
         self.orders = []
+        self.lines = {}  # "sh>hk" -> its settings when the load began
         self.late = 0  # by how many seconds a fault came after its time
         self.began = time.monotonic()
 
@@ -92,6 +93,7 @@ class Run:
         backend, scenario = self.backend, self.scenario
         print("            three regions are started", flush=True)
         backend.start()
+        self.lay_lines()
         load = l.Load(backend, scenario, list(backend.regions), self.seed)
         self.began = time.monotonic()
         self.tell(f"load begins: {load.clients_count()} clients, {scenario.rate:g} messages/s, for {scenario.seconds:g} s")
@@ -151,6 +153,7 @@ class Run:
             for order in self.orders:  # first it must have been taken over
                 c.wait_for(f"homeport {order.command} is done", lambda: order.done, ORDER_SECONDS)
             backend.rejoin(*fault.command.split())
+            self.set_lines(self.lines)  # in containers the WAN box was started again
             return
         if fault.do == "order":
             self.orders.append(Order(backend, fault.command, self.tell))
@@ -161,10 +164,21 @@ class Run:
         for name in fault.target:
             do(name)
 
+    def lay_lines(self):
+        """The scenario's topology, over the usual one of the WAN box."""
+        self.set_lines(self.scenario.topology)
+        self.lines = {f"{line['from']}>{line['to']}": {key: round(line[key]) for key in sc.LINE_MAX}
+                      for line in self.backend.wan("status")["lines"]}
+
+    def set_lines(self, topology):
+        for lines, settings in topology.items():
+            words = " ".join(f"{key}={value}" for key, value in settings.items())
+            self.backend.wan(f"set {lines} {words}")
+
     def heal(self):
         self.backend.heal()
         self.backend.wan("heal *<>*")
-        self.backend.wan("set *<>* mbit_per_s=100 jitter_ms=0")
+        self.set_lines(self.lines)
 
     def await_tails(self):
         """What only a dead region had is read from its disks, which are back."""

@@ -256,6 +256,28 @@ class ScenarioTest(unittest.TestCase):
             for off in scenario.off:
                 self.assertTrue(sc.read(path, off).finding, path)
 
+    def test_the_topology_is_laid_and_healing_restores_it(self):
+        line = {"from": "sh", "to": "hk", "delay_ms": 15.0, "jitter_ms": 2.0, "mbit_per_s": 20.0}
+        backend = mock.Mock(**{"wan.return_value": {"lines": [line]}})
+        scenario = self.read('[topology]\n"sh<>*" = {jitter_ms = 2, mbit_per_s = 20}\n')
+        this = run.Run(scenario, backend, "", 1)
+        this.lay_lines()
+        this.heal()
+        self.assertEqual([call.args[0] for call in backend.wan.call_args_list],
+                         ["set sh<>* jitter_ms=2 mbit_per_s=20", "status", "heal *<>*",
+                          "set sh>hk delay_ms=15 jitter_ms=2 mbit_per_s=20"])
+
+    def test_a_bad_topology_is_refused(self):
+        for text, words in (("1", "must be a table"),
+                            ('{"sh<>tk" = {delay_ms = 1}}', "sh<>tk: names no lines"),
+                            ('{"sh>sh" = {delay_ms = 1}}', "names no lines"),
+                            ('{"sh>hk" = 1}', "needs some of delay_ms"),
+                            ('{"sh>hk" = {loss = 1}}', "key loss is unknown"),
+                            ('{"sh>hk" = {delay_ms = -1}}', "from 0 to 60000"),
+                            ('{"sh>hk" = {mbit_per_s = 0.5}}', "a whole number")):
+            with self.assertRaisesRegex(sc.BadScenario, f"topology: .*{words}"):
+                self.read(f"topology = {text}\n")
+
     def test_repeats_a_fault(self):
         scenario = self.read('[[fault]]\nat = 1\ndo = "kill"\ntarget = "sh"\nevery = 2\nuntil = 5\n')
         self.assertEqual([(f.at, f.target) for f in scenario.faults], [(1, ["sh"]), (3, ["sh"]), (5, ["sh"])])

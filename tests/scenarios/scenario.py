@@ -2,11 +2,13 @@
 
 import dataclasses
 import random
+import re
 import tomllib
 
 REGIONS = ("sh", "hk", "ca")
 ACTIONS = {"kill", "start", "pause", "resume", "wan", "lose_disk", "fill_disk", "free_disk", "order", "clock", "rejoin", "unplug", "plug"}
 WITH_COMMAND = {"wan", "order", "clock", "rejoin"}  # instead of targets
+LINE_MAX = {"delay_ms": 60_000, "jitter_ms": 60_000, "mbit_per_s": 100_000}  # as of the WAN box
 
 
 class BadScenario(Exception):
@@ -52,6 +54,7 @@ class Scenario:
     off: dict = dataclasses.field(default_factory=dict)  # name -> its table
     bug: str = ""  # of the protection that is off, where it is one of the daemons' own: what homeportd-planted leaves out
     finding: str = ""  # of the protection that is off: what must be found
+    topology: dict = dataclasses.field(default_factory=dict)  # "sh<>hk" -> {key of LINE_MAX: value}
 
 
 def keys(table, where, **known):
@@ -81,17 +84,40 @@ def read_faults(tables, where):
     return faults
 
 
+def read_topology(table, where):
+    example = '"sh<>hk" = {delay_ms = 15}'
+    if not isinstance(table, dict):
+        raise BadScenario(f"{where}: must be a table, with lines as {example}")
+    end = "|".join([*REGIONS, r"\*"])
+    for lines, settings in table.items():
+        place = f"{where}: {lines}"
+        ends = re.fullmatch(f"({end})<?>({end})", lines)
+        if not ends or ends[1] == ends[2] != "*":
+            raise BadScenario(f"{place}: names no lines; write A<>B, or A>B for one direction, "
+                              f"with two of {', '.join(REGIONS)}, or * for any")
+        if not isinstance(settings, dict) or not settings:
+            raise BadScenario(f"{place}: needs some of {', '.join(LINE_MAX)}, as in {example}")
+        keys(settings, place, **LINE_MAX)
+        for key, value in settings.items():
+            if type(value) is not int or not 0 <= value <= LINE_MAX[key]:
+                raise BadScenario(f"{place}: {key} is {value!r}, "
+                                  f"and must be a whole number from 0 to {LINE_MAX[key]}")
+    return table
+
+
 def read(path, off=None):
     """`off`: the name of a protection that is switched off in this run."""
     with open(path, "rb") as file:
         table = tomllib.load(file)
-    what, load, fault, holds, needs, cluster, catch_up, offs = keys(
-        table, path, what="", load={}, fault=[], holds={}, needs=[], cluster={}, catch_up=None, off={})
+    what, load, fault, holds, needs, cluster, catch_up, offs, topology = keys(
+        table, path, what="", load={}, fault=[], holds={}, needs=[], cluster={}, catch_up=None, off={},
+        topology={})
     seconds, rate, users, body_bytes = keys(load, f"{path}: load", seconds=20, rate=30, users=2, body_bytes=100)
     serves, stalls, replicated_ms = keys(holds, f"{path}: holds", serves=[], stalls=[], replicated_ms={})
     faults = read_faults(fault, path)
     scenario = Scenario(path.rsplit("/", 1)[-1].removesuffix(".toml"), what, seconds, rate, users, body_bytes, faults,
-                        [tuple(one) for one in serves], stalls, needs, cluster, catch_up, replicated_ms, off=offs)
+                        [tuple(one) for one in serves], stalls, needs, cluster, catch_up, replicated_ms, off=offs,
+                        topology=read_topology(topology, f"{path}: topology"))
     if off is not None:
         if off not in offs:
             raise BadScenario(f"{path}: no protection {off} to switch off; there are {', '.join(offs) or 'none'}")
