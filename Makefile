@@ -55,7 +55,13 @@ bench: build  ## Speed of the queue and of messages, on this machine
 	@$(BUILD)/bin/homeport bench queue --size 1024 --inflight 1 --seconds 5
 	@$(BUILD)/bin/homeport bench messages
 
-FROM := HEAD^
+# What the programs are not made of.
+NO_SOURCES := ':!*.md' ':!*.py' ':!*/tests/*' ':!tests' ':!docs' ':!docker' ':!scripts' ':!.*' \
+  ':!Makefile'
+# The last commit whose programs are not this tree's: to upgrade from the same ones shows nothing.
+FROM = $(or $(shell git rev-list --first-parent HEAD | while read -r commit; do \
+  git diff --quiet $$commit -- $(NO_SOURCES) || { echo $$commit; break; }; done), \
+  $(error no commit here has other programs: fetch more history, or say FROM=COMMIT))
 .PHONY: upgrade-test
 upgrade-test: build  ## A rolling upgrade from an earlier commit's programs, under traffic: FROM=COMMIT
 	@scripts/build-commit.sh $(FROM) build-from
@@ -85,12 +91,18 @@ docker-down:  ## End them and remove their data
 docker-logs:  ## What they say
 	@$(ENGINE) run $(COMPOSE) logs --tail 100
 
-# Names of docker/scenarios, or all: those and a random mix. The usual ones take less than 10 minutes, all about 30.
+# Names of docker/scenarios, or all: those, a random mix, and a rolling upgrade from FROM.
+# The usual ones take less than 10 minutes, all about 30 and the build of FROM.
 SCENARIOS := replica_killed zone_lost asymmetric_cut flapping_link region_cut_off
 docker-test: PREBUILT := $(shell . /etc/os-release && [ "$$ID$$VERSION_ID" = debian12 ] && echo --prebuilt)
 docker-test: docker-deps build  ## Scenarios in containers: SCENARIOS="zone_lost ..." or all
 	@$(ENGINE) run sh -c 'docker/image.sh $(PREBUILT) && python3 tests/scenarios/run.py --backend docker \
 	  $(if $(filter all,$(SCENARIOS)),docker/scenarios/*.toml --seed 1,$(SCENARIOS:%=docker/scenarios/%.toml))'
+ifneq ($(filter all,$(SCENARIOS)),)
+	@scripts/build-commit.sh $(FROM) build-from
+	@$(ENGINE) run python3 tests/scenarios/run.py --backend docker --upgrade-from build-from/bin \
+	  docker/scenarios/rolling_restart.toml
+endif
 
 check: format-check lint test  ## Format, lint, all tests
 
