@@ -55,5 +55,13 @@ else
   echo "image.sh: compiling inside, which takes 10 to 15 minutes on two processors" >&2
   build --build-arg PACKAGES $labels --target runtime -t homeport:latest -t "homeport:$version" -f docker/Dockerfile .
 fi
+# Who asks for more packages asks for their size, too.
+megabytes_limit=150
+bytes=$(docker image inspect -f '{{.Size}}' homeport:latest)
+if [ -z "${PACKAGES:-}" ] && [ "$bytes" -ge $((megabytes_limit * 1000000)) ]; then
+  echo "image.sh: homeport:latest has $((bytes / 1000000)) MB and must stay under" \
+    "$megabytes_limit; docker history homeport:latest shows what takes them" >&2
+  exit 1
+fi
 build -t homeport-prometheus:latest -f docker/prometheus/Dockerfile docker/prometheus
 build -t homeport-etcd:latest -f docker/etcd/Dockerfile docker/etcd
