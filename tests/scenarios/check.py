@@ -10,7 +10,8 @@ import load as l
 STALL_SECONDS = 2
 
 
-WRONG = ("lost", "doubled", "altered", "out_of_order", "strange", "stale", "unanswered")
+WRONG = ("lost", "doubled", "altered", "out_of_order", "strange", "stale", "unanswered",
+         "differing")
 
 
 def home_of(backend, region, user):
@@ -52,6 +53,20 @@ def records(home, user):
         snapshot, more = page["snapshot"], page["more"]
         found |= {record["key"]: int(record["value"]) for record in page["records"]}
     return found
+
+
+def read_in(backend, region, user):
+    """(inbox, records) of a user who was moved to that region, from its own rows."""
+    door = api.Api(backend.api(region), forward=False)
+    c.wait_for(f"{user} is served in {region}",
+               lambda: door.post("/v1/sync", {"user": user, "snapshot": ""})[0] == 200)
+    return inbox(door, user), records(door, user)
+
+
+def differing(region, user, at_home, there):
+    """Both: (inbox, records). A sentence for each of the two that is not the same."""
+    return [f"differing: {region} has other {what} of {user} ({len(b)}) than its home ({len(a)})"
+            for what, a, b in zip(("messages", "records"), at_home, there) if a != b]
 
 
 def compare_records(load, read):

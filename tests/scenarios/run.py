@@ -81,6 +81,7 @@ class Run:
         self.findings = []
         self.orders = []
         self.lines = {}  # "sh>hk" -> its settings when the load began
+        self.live = []  # the regions that were not taken over, at the end
         self.late = 0  # by how many seconds a fault came after its time
         self.began = time.monotonic()
 
@@ -118,11 +119,16 @@ class Run:
             self.findings += self.await_tails() + self.verify()
             self.tell("every inbox and every record is read")
             homes = {user: check.home_of(backend, region, user) for region, user, _ in load.users}
-            counts, wrong = check.compare(load, {user: check.inbox(home, user) for user, home in homes.items()})
-            counts["records"], stale = check.compare_records(load, {user: check.records(home, user) for user, home in homes.items()})
+            inboxes = {user: check.inbox(home, user) for user, home in homes.items()}
+            records = {user: check.records(home, user) for user, home in homes.items()}
+            counts, wrong = check.compare(load, inboxes)
+            counts["records"], stale = check.compare_records(load, records)
             counts["stale"] = len(stale)
             counts["unanswered"] = len(unanswered)
             self.findings += wrong + stale[:5]
+            differing = self.read_everywhere(load, inboxes, records)
+            counts["differing"] = len(differing)
+            self.findings += differing[:5]
         except Exception as failed:  # whatever broke it, the report tells
             self.findings.append(f"failed: {failed}")
         finally:
@@ -184,8 +190,12 @@ class Run:
         """What only a dead region had is read from its disks, which are back."""
         def read():
             done = self.backend.homeport("status", "--output", "json", timeout=60)
-            dead = [r["dead"] for r in json.loads(done.stdout)["regions"] if "dead" in r] if done.returncode == 0 else [None]
-            return all(one and one["tail_known"] and one["tail_left"] == 0 for one in dead)
+            if done.returncode != 0:
+                return False
+            regions = json.loads(done.stdout)["regions"]
+            self.live = [r["region"] for r in regions if "dead" not in r]
+            dead = [r["dead"] for r in regions if "dead" in r]
+            return all(one["tail_known"] and one["tail_left"] == 0 for one in dead)
         c.wait_for("what only the dead had is read", read, VERIFY_SECONDS)
         return []
 
@@ -197,6 +207,22 @@ class Run:
             return []
         said = (done.stdout + done.stderr).decode(errors="replace").strip()
         return [f"differing: verify says {said[-600:]}"]
+
+    def read_everywhere(self, load, inboxes, records):
+        """Findings. Only a user's home serves a sync, so all move to each region in turn."""
+        findings = []
+        with tempfile.NamedTemporaryFile("w") as names:
+            names.writelines(f"{name}\n" for _, _, name in load.users)
+            names.flush()
+            for region in self.live:
+                command = f"user migrate --via {region} --users {names.name} --to {region}"
+                failed = Order(self.backend, command, lambda _: None).end()
+                c.check(not failed, failed)
+                for user in inboxes:
+                    there = check.read_in(self.backend, region, user)
+                    findings += check.differing(region, user, (inboxes[user], records[user]), there)
+                self.tell(f"all users were moved to {region}, and read again there")
+        return findings
 
     def report(self, load, samples, counts):
         if self.late > LATE_SECONDS:

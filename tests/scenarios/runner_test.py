@@ -135,6 +135,32 @@ class RecordsTest(unittest.TestCase):
             self.assertEqual(len(check.compare_records(load, {"a": wrong})[1]), 1, wrong)
 
 
+class EverywhereTest(unittest.TestCase):
+    def findings(self, in_hk):
+        backend = mock.Mock()
+        backend.homeport.return_value = types.SimpleNamespace(returncode=0, stdout=b"", stderr=b"")
+        rows = {"sh": (GOOD["b"], {"k": 1}), "hk": in_hk}
+
+        def read_in(_backend, region, _user):
+            self.assertEqual(backend.homeport.call_args.args[-2:], ("--to", region))
+            return rows[region]
+
+        this = run.Run(None, backend, "", 1)
+        this.live = list(rows)
+        load = types.SimpleNamespace(users=[("sh", "b", "bob")])
+        with mock.patch.object(check, "read_in", read_in), mock.patch.object(this, "tell"):
+            return this.read_everywhere(load, {"b": GOOD["b"]}, {"b": {"k": 1}})
+
+    def test_the_same_everywhere(self):
+        self.assertEqual(self.findings((GOOD["b"], {"k": 1})), [])
+
+    def test_a_difference_is_reported(self):
+        self.assertEqual(self.findings((GOOD["b"][1:], {"k": 2})),
+                         ["differing: hk has other messages of b (2) than its home (3)",
+                          "differing: hk has other records of b (1) than its home (1)"])
+        self.assertEqual(len(self.findings((GOOD["b"][::-1], {"k": 1}))), 1)
+
+
 class ClientTest(unittest.TestCase):
     def test_follows_the_newest_home(self):
         client = Client(None, "sh", "a", "1", 7)
