@@ -19,6 +19,7 @@
 #include "cli/verbs.h"
 #include "core/clock.h"
 #include "core/files.h"
+#include "quorum_queue/identity.h"
 #include "router/bootstrap.h"
 #include "router/tail_host.h"
 
@@ -81,6 +82,34 @@ Result<Lives> PlanLives(const ClusterConfig& config, const RegionConfig& dead) {
   return lives;
 }
 
+// The tail is read from the directories of the life that died: on those of another one its
+// processes would not start. A disk that is lost or unreadable keeps no region from coming back.
+Status CheckDirectories(const ClusterConfig& config, const RegionConfig& dead) {
+  const auto check = [&](const std::string& dir, uint8_t replica) -> Status {
+    const auto found = quorum_queue::ReadIdentity(dir);
+    if (!found.ok()) return {};
+    const bool is_its = found->cluster == config.cluster &&
+                        found->incarnation == dead.incarnation && found->replica == replica;
+    if (is_its) return {};
+    const auto part = [](uint8_t number) {
+      return number == 0 ? std::string("the daemon") : fmt::format("replica {}", number);
+    };
+    return Status::BadRequest(fmt::format(
+        "{0} belongs to {1} of incarnation {2} ({3}, cluster {4}), not to {5} of incarnation {6}, "
+        "the life of {7} that was taken over; nothing was changed. Mount that life's directory "
+        "there, or move this one away if that is lost, and run `homeport region rejoin {7}` again",
+        dir, part(found->replica), found->incarnation.value(), found->region, found->cluster,
+        part(replica), dead.incarnation.value(), dead.name));
+  };
+  const std::string dir = config.DirectoryOf(dead);
+  RETURN_IF_ERROR(check(dir, 0));
+  for (size_t i = 0; i < dead.replicas.size(); ++i) {
+    const uint8_t replica = dead.NumberOfReplica(i);
+    RETURN_IF_ERROR(check(fmt::format("{}/replica-{}", dir, replica), replica));
+  }
+  return {};
+}
+
 Status CheckMayRejoin(const ClusterConfig& config, const TakeoverView& view,
                       const RegionConfig& region) {
   if (!view.record.state.committed.IsDead(region.incarnation)) {
@@ -96,7 +125,7 @@ Status CheckMayRejoin(const ClusterConfig& config, const TakeoverView& view,
         fmt::format("the cluster has {} regions, former lives included, and no more may be",
                     core::kRegionsMax));
   }
-  if (IsUp(config.data)) return {};
+  if (IsUp(config.data)) return CheckDirectories(config, region);
   return Status::Unavailable(
       fmt::format("the cluster in {0} is not up, or not on this machine: `homeport up --data {0} "
                   "--detach` first; for a region on machines of its own see docs/operations.md",

@@ -2,6 +2,7 @@
 acknowledged is delivered once, what both sides changed is a conflict, and its users go home. And all of it again."""
 
 import os
+import pathlib
 
 import cluster as c
 import wan
@@ -144,11 +145,29 @@ def check_two_operators(cluster):
     first.wait()
 
 
+def check_another_life(cluster, former):
+    """Where a directory of the life that died should be, one of the first life is mounted."""
+    data = pathlib.Path(cluster.data)
+    before = (data / "cluster.toml").read_text(), sorted(data.glob("sh*"))
+    for part in ("", "replica-2"):
+        place = data / former / part
+        aside = place.rename(data / "aside")
+        place.symlink_to(data / "sh" / part)
+        for words in (f"{place} belongs to", "run `homeport region rejoin sh` again"):
+            cluster.refused(BAD_REQUEST, words, "region", "rejoin", "sh", "--wait", 1)
+        place.unlink()
+        aside.rename(place)
+    after = (data / "cluster.toml").read_text(), sorted(data.glob("sh*"))
+    c.check(after == before, "nothing was changed")
+
+
 def again(cluster, box, takeover, former):
     """As the first time; nothing came in between."""
     cluster.run("send", "--from", "alice", "--to", "bob", f"before takeover {takeover}")
     c.wait_for("all is replicated", cluster.equal, 120)
     dies(cluster, box, takeover)
+    if takeover == 2:
+        check_another_life(cluster, former)
     comes_back(cluster, former)
     goes_home(cluster)
     cluster.run("send", "--from", "alice", "--to", "bob", f"after takeover {takeover}")
