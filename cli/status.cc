@@ -44,6 +44,14 @@ ReplicaProbe Probe(const core::ReplicaConfig& replica) {
   return {answer->code == 200, answer->code == 200 ? "" : answer->body};
 }
 
+// A daemon that must not serve opens no gateway, but says at /readyz why, and what to do.
+std::string WhyDown(const core::RegionConfig& region, const Status& of_gateway) {
+  const auto answer = HttpGet(region.http, "/readyz", kProbeTimeout);
+  if (!answer.ok()) return of_gateway.message();
+  return fmt::format("its gateway does not answer, and its daemon says: {}",
+                     answer->body.substr(0, answer->body.find('\n')));
+}
+
 // The highest committed position of each stream that any region tells of.
 std::map<uint64_t, uint64_t> CommittedOf(const std::vector<RegionProbe>& probes) {
   std::map<uint64_t, uint64_t> committed;
@@ -397,7 +405,7 @@ std::vector<RegionProbe> ProbeAll(const Globals& globals, const ClusterConfig& c
     if (report.ok()) {
       probe.report = std::move(report).value();
     } else {
-      probe.why_not = report.status().message();
+      probe.why_not = WhyDown(region, report.status());
     }
   }
   return probes;

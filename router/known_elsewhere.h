@@ -10,6 +10,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/ids.h"
@@ -21,7 +22,8 @@ namespace homeport::router {
 
 class KnownElsewhere {
  public:
-  explicit KnownElsewhere(core::Incarnation self) : self_(self) {}
+  // `name`: of its region, for the commands that the operator is told.
+  KnownElsewhere(core::Incarnation self, std::string name) : self_(self), name_(std::move(name)) {}
 
   // What another region says of itself.
   void Take(const RegionReport& report);
@@ -37,6 +39,7 @@ class KnownElsewhere {
     std::string region;
   };
   const core::Incarnation self_;
+  const std::string name_;
   std::vector<Known> known_;  // of own streams, by each region that said so
   std::string over_;          // who says that it was taken over
 };

@@ -267,7 +267,7 @@ RegionHostImpl::RegionHostImpl(core::Context& context, const RegionHostOptions& 
       gateway_(GatewayOptionsOf(config_, self_.name), &rows_, &view_),
       watch_(config_, self_.incarnation, started_),
       queues_(&config_, self_.incarnation),
-      known_elsewhere_(self_.incarnation),
+      known_elsewhere_(self_.incarnation, self_.name),
       front_key_(core::SnapshotKey::FromSecret(config_.secret)) {}
 
 Status RegionHostImpl::Connect(core::Context& context) {

@@ -33,7 +33,7 @@ replicator::RegionStatus Own(uint64_t committed, bool is_open = true) {
 }
 
 TEST(KnownElsewhereTest, WhoHasAllThatTheOthersHaveGoesOn) {
-  KnownElsewhere known(kSelf);
+  KnownElsewhere known(kSelf, "sh");
   EXPECT_FALSE(known.IsDue());
   known.Take(ReportOf("hk", 0, 100));
   known.Take(ReportOf("ca", 1, 99));
@@ -43,7 +43,7 @@ TEST(KnownElsewhereTest, WhoHasAllThatTheOthersHaveGoesOn) {
 }
 
 TEST(KnownElsewhereTest, WhoHasLessThanAnyOtherIsAnOldCopy) {
-  KnownElsewhere known(kSelf);
+  KnownElsewhere known(kSelf, "sh");
   known.Take(ReportOf("hk", 1, 101));
   known.Take(ReportOf("ca", 1, 90));
   const core::Status found = known.Check(Own(100));
@@ -53,7 +53,7 @@ TEST(KnownElsewhereTest, WhoHasLessThanAnyOtherIsAnOldCopy) {
 }
 
 TEST(KnownElsewhereTest, AShardIsComparedOnceItsWriterIsOpen) {
-  KnownElsewhere known(kSelf);
+  KnownElsewhere known(kSelf, "sh");
   known.Take(ReportOf("hk", 0, 100));
   EXPECT_TRUE(known.Check(Own(0, false)).ok()) << "it has not read its replicas yet";
   EXPECT_TRUE(known.IsDue());
@@ -77,7 +77,7 @@ TEST(KnownElsewhereTest, EntriesOfAnotherWriterBehindTheOwnBeginningTellOfAnOldC
     report.streams[0].received = one.received;
     report.streams[0].received_epoch = one.epoch;
     report.streams[0].received_by_others = one.by_others;
-    KnownElsewhere known(kSelf);
+    KnownElsewhere known(kSelf, "sh");
     known.Take(report);
     EXPECT_EQ(known.Check(own).ok(), !one.is_old) << one.received << " by " << one.epoch;
   }
@@ -90,7 +90,7 @@ TEST(KnownElsewhereTest, WhoWasTakenOverMustNotGoOn) {
   takeover.dead = {kSelf};
   takeover.heir = Incarnation(2);
   ASSERT_TRUE(report.takeovers.Learn(takeover).ok());
-  KnownElsewhere known(kSelf);
+  KnownElsewhere known(kSelf, "sh");
   known.Take(report);
   EXPECT_EQ(known.Check(Own(0, false)).code(), core::Code::kFenced);
 }

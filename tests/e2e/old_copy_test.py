@@ -3,6 +3,7 @@ again, finds out by the others that it is old, is taken over, and comes back wit
 
 import contextlib
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -72,6 +73,16 @@ def fresh_ids(cluster):
     return ids
 
 
+def commands_told(cluster, daemon):
+    """The daemon and `status` tell the same two, to be typed as they stand."""
+    status = cluster.run("status").decode()
+    commands = re.findall(r"`homeport (region [^`]+)`", status)
+    c.check("old copy" in status and len(commands) == 2, status)
+    for told in (daemon.log(), readiness(cluster)):
+        c.check(all(command in told for command in commands), told[-2000:])
+    return [command.split() for command in commands]
+
+
 def main():
     with c.Cluster(up=False) as cluster:
         cluster.run("up", "--detach", "--processes", "--no-restart", "--shards", 4, timeout=180)
@@ -100,10 +111,11 @@ def main():
             c.check("put back from an old copy" in daemon.log(), daemon.log()[-2000:])
             daemon = Daemon(cluster)
             c.wait_for("it says why it does not serve", lambda: "old copy" in readiness(cluster))
+            take_over, rejoin = commands_told(cluster, daemon)
+            cluster.run(*take_over)
         finally:
             daemon.kill()
-        cluster.run("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")
-        cluster.json("region", "rejoin", "sh", timeout=300)
+        cluster.json(*rejoin, timeout=300)
         send(cluster, 6, 11)
         c.wait_for("all regions are equal", cluster.equal, 120)
         texts = [body.decode() for _, body in cluster.inbox("bob")[0]]
