@@ -1,5 +1,7 @@
 // homeport-claims: clients of all regions claim the same unique names at once, whatever becomes of
 // the regions meanwhile. At the end each name has one owner, and all others were told whose it is.
+// With --forgets a region may die with claims that only it had: then a name may be won twice, and
+// after that region's return the winner who does not have it must have been told so.
 // Exit code 0: so it is. tests/e2e/names_failover_test.py.
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -7,6 +9,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <cstdio>
 #include <numeric>
 #include <random>
 #include <vector>
@@ -31,6 +34,7 @@ struct Options {
   std::string config;
   size_t names = 10'000;
   uint64_t seed = 1;
+  bool forgets = false;
 };
 
 std::string NameOf(size_t n) {
@@ -79,6 +83,19 @@ class Claimer {
     return {};
   }
 
+  // What its users have in the end, as their homes say.
+  Status ReadNames(Client& client) {
+    for (const Uin user : users_) {
+      ASSIGN_OR_RETURN(owned_.emplace_back(), client.HandlesOf(user, true));
+    }
+    return {};
+  }
+  // The name among those of its user, lost ones included; nullptr: it is not. After ReadNames.
+  const core::OwnedHandle* Listed(size_t name) const {
+    return owned_[name / core::kHandlesMax].Find(NameOf(name));
+  }
+
+  bool HasWon(size_t name) const { return OwnerOf(name) == UserFor(name); }
   // Who has the name, as it was told.
   Uin OwnerOf(size_t name) const { return told_[name]; }
   Uin UserFor(size_t name) const { return users_[name / core::kHandlesMax]; }
@@ -104,33 +121,58 @@ class Claimer {
   const std::string region_;
   const size_t number_;
   std::vector<Uin> users_;
+  std::vector<core::OwnedHandles> owned_;  // of each of them
   std::vector<Uin> told_;
   std::vector<size_t> order_;  // the last one comes next
   Status failed_;
 };
 
+using Claimers = std::vector<std::unique_ptr<Claimer>>;
+
 // What is wrong with one name; empty: nothing.
-Result<std::string> WrongWith(Client& client, size_t name,
-                              const std::vector<std::unique_ptr<Claimer>>& claimers) {
+Result<std::string> WrongWith(Client& client, size_t name, const Claimers& claimers, bool forgets) {
   ASSIGN_OR_RETURN(const auto handle, client.FindHandle(NameOf(name), true));
   if (!handle.has_value() || handle->state != core::HandleState::kOwned)
     return std::string("has no owner");
-  std::string wrong;
-  size_t winners = 0;
+  const Uin owner = handle->owner;
+  std::vector<Uin> may_be_told = {owner};
+  bool has_owner_won = false;
   for (const auto& claimer : claimers) {
-    winners += claimer->OwnerOf(name) == claimer->UserFor(name);
-    if (claimer->OwnerOf(name) == handle->owner) continue;
-    wrong = fmt::format("belongs to {}, and another client was told {}", handle->owner.value(),
-                        claimer->OwnerOf(name).value());
+    const Uin user = claimer->UserFor(name);
+    const core::OwnedHandle* listed = claimer->Listed(name);
+    const bool has = listed != nullptr && listed->lost_to == Uin();
+    if (has != (user == owner)) {
+      return fmt::format("belongs to {}, and {} {} it", owner.value(), user.value(),
+                         has ? "has" : "lacks");
+    }
+    has_owner_won |= has && claimer->HasWon(name);
+    const bool knows_of_loss = listed != nullptr && listed->lost_to == owner;
+    if (forgets && knows_of_loss) may_be_told.push_back(user);
   }
-  if (winners != 1) wrong = fmt::format("has {} winners", winners);
-  return wrong;
+  if (!has_owner_won) return fmt::format("belongs to {}, who was not told so", owner.value());
+  for (const auto& claimer : claimers) {
+    const Uin told = claimer->OwnerOf(name);
+    if (std::ranges::count(may_be_told, told) > 0) continue;
+    return fmt::format("belongs to {}, and {} was told {}", owner.value(),
+                       claimer->UserFor(name).value(), told.value());
+  }
+  return std::string();
+}
+
+// Waits for a line on stdin. The cluster as it is then, without former lives.
+Result<core::ClusterConfig> AwaitReturn(const core::ClusterConfig& before) {
+  Print({{"waits", true}});
+  if (std::getchar() == EOF) return Status::Unavailable("nobody said that the region is back");
+  ASSIGN_OR_RETURN(core::ClusterConfig config, core::LoadClusterConfig(before.file));
+  std::erase_if(config.regions,
+                [&](const auto& one) { return before.FindRegion(one.name) == nullptr; });
+  return config;
 }
 
 // How many names are not as they should be.
 Result<size_t> Race(const Options& options) {
-  ASSIGN_OR_RETURN(const core::ClusterConfig config, core::LoadClusterConfig(options.config));
-  std::vector<std::unique_ptr<Claimer>> claimers(kCrowd);
+  ASSIGN_OR_RETURN(core::ClusterConfig config, core::LoadClusterConfig(options.config));
+  Claimers claimers(kCrowd);
   RETURN_IF_ERROR(InCrowd([&](size_t t) -> Status {
     const std::string& region = RegionOf(config, t);
     ASSIGN_OR_RETURN(auto client, Connect(config, region));
@@ -139,19 +181,26 @@ Result<size_t> Race(const Options& options) {
   }));
   std::atomic<size_t> done = 0;
   RETURN_IF_ERROR(InCrowd([&](size_t t) { return claimers[t]->Run(&done); }));
+  if (options.forgets) {
+    ASSIGN_OR_RETURN(config, AwaitReturn(config));
+  }
 
+  RETURN_IF_ERROR(InParallel(
+      config, kCrowd, [&](Client& client, size_t t) { return claimers[t]->ReadNames(client); }));
   std::vector<std::string> wrong(options.names);
   RETURN_IF_ERROR(InParallel(config, options.names, [&](Client& client, size_t name) -> Status {
-    ASSIGN_OR_RETURN(wrong[name], WrongWith(client, name, claimers));
+    ASSIGN_OR_RETURN(wrong[name], WrongWith(client, name, claimers, options.forgets));
     return {};
   }));
   size_t count = 0;
+  size_t won_twice = 0;
   std::string first;
   for (size_t name = 0; name < wrong.size(); ++name) {
+    won_twice += std::ranges::count_if(claimers, [&](auto& one) { return one->HasWon(name); }) > 1;
     if (wrong[name].empty()) continue;
     if (count++ == 0) first = NameOf(name) + " " + wrong[name];
   }
-  Print({{"names", options.names}, {"wrong", count}, {"first", first}});
+  Print({{"names", options.names}, {"won_twice", won_twice}, {"wrong", count}, {"first", first}});
   return count;
 }
 
@@ -164,6 +213,8 @@ int main(int argc, char** argv) {
   app.add_option("--config", options.config, "The cluster's configuration")->required();
   app.add_option("--names", options.names)->capture_default_str()->check(CLI::PositiveNumber);
   app.add_option("--seed", options.seed)->capture_default_str();
+  app.add_flag("--forgets", options.forgets,
+               "A takeover may forget claims: check after a line on stdin, when all is back");
   CLI11_PARSE(app, argc, argv);
   const auto wrong = homeport::life::Race(options);
   if (wrong.ok()) return *wrong == 0 ? 0 : 1;
