@@ -135,6 +135,7 @@ class Calls {
   void Tick(core::Instant now, CallsOutput* out);
   std::optional<core::Instant> NextDeadline() const;
 
+  bool IsBlocked(core::Incarnation region) const;  // or dead
   size_t in_flight() const { return calls_.size(); }
   const CallsStats& stats() const { return stats_; }
 
@@ -161,7 +162,6 @@ class Calls {
 
   const GatewayAddress* Find(core::Incarnation incarnation) const;
   void Meet(const std::vector<GatewayAddress>& told, CallsOutput* out);
-  bool IsBlocked(core::Incarnation region) const;
   // Any answer of another region tells.
   void AskWhetherDead(core::Instant now, core::Incarnation silent, CallsOutput* out);
   void AskWhetherMoved(core::Instant now, uint64_t number, Call* call, CallsOutput* out);

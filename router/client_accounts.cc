@@ -223,9 +223,12 @@ void ClientImpl::LookAtOther(const CreationPtr& creation, Uin other) {
 void ClientImpl::OnOtherKnown(const CreationPtr& creation, const ResolvedAnswer& known) {
   const Incarnation birth = core::BirthIncarnation(creation->other);
   if (known.account) return creation->done(NameTaken(*creation));
+  // Of a dead region: the account may be somebody else's, whole, and come back with its tail.
+  if (calls_.IsBlocked(birth) || FindRegion(birth) == nullptr) {
+    return creation->done(NameTaken(*creation));
+  }
   if (birth == creation->home.incarnation) return FinishOther(creation);
-  // Nobody can be told to choose a drained home. Not so a dead one: the account may be
-  // somebody else's, whole, and come back with its tail.
+  // Nobody can be told to choose a drained home. Only that region's own refusal says that it is.
   const auto on_id = [this, creation, birth](const Result<UinAnswer>& id) {
     if (!id.ok() && id.status().code() == core::Code::kRefused) return FinishOther(creation);
     const std::string born_in = RegionName(birth);
@@ -235,7 +238,7 @@ void ClientImpl::OnOtherKnown(const CreationPtr& creation, const ResolvedAnswer&
                     "create it with home {} to finish it",
                     Quoted(creation->wanted.name), creation->other.value(), born_in, born_in)));
   };
-  Start<UinAnswer>(Near(birth), core::NewUin{}, creation->deadline, on_id);
+  Start<UinAnswer>(Fixed(birth), core::NewUin{}, creation->deadline, on_id);
 }
 
 void ClientImpl::FinishOther(const CreationPtr& creation) {

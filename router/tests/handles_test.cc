@@ -6,6 +6,8 @@
 #include <optional>
 #include <set>
 
+#include "core/messaging/keys.h"
+#include "core/messaging/takeovers.h"
 #include "router/directory.h"
 #include "router/id_source.h"
 #include "router/sealed_identity.h"
@@ -234,6 +236,42 @@ TEST(ClientHandlesTest, ACreationThatStoppedBeforeADrainIsFinishedWithAnyHome) {
   ASSERT_TRUE(made.ok()) << made.status();
   EXPECT_EQ(made->uin, bound);
   EXPECT_EQ(made->home_region, "ca");
+}
+
+void HandShToCa(ThreeRegions& regions) {
+  const core::Incarnation dead(kSh + 1);
+  core::Takeover takeover{1, {dead}, core::Incarnation(kCa + 1), {}};
+  core::WriteBatch batch;
+  for (uint16_t shard = 0; shard < kShards; ++shard) {
+    const core::StreamId stream(dead, core::ShardId(shard));
+    takeover.cuts.push_back({stream, core::AppliedSeq(regions.world.store(kCa), stream)});
+    batch.Put(core::ActsByKey(stream.shard()), core::EncodeNumber(1));
+  }
+  core::Takeovers takeovers;
+  ASSERT_TRUE(takeovers.Learn(takeover).ok());
+  batch.Put(core::TakeoversKey(), core::EncodeTakeovers(takeovers));
+  for (const int region : {kHk, kCa}) {
+    ASSERT_TRUE(regions.world.store(region).Write(batch).ok());
+    // An evaluator goes by the takeovers there were when it was made.
+    regions.world.Flush(region);
+    regions.world.Crash(region, [](size_t most) { return most; });
+  }
+}
+
+// Its account may be in the tail.
+TEST(ClientHandlesTest, ANameOfADeadRegionStaysTakenThoughTheNextOneIsDrained) {
+  Uin bound;
+  FakeCluster cluster(nullptr, [&](ThreeRegions& regions) {
+    bound = regions.world.NewUinAt(kSh);
+    const int partition = NamePartitionHome("alice", ThreeRegionsConfig()).value() - 1;
+    regions.world.Run(partition, core::ClaimName{core::AccountKind::kUser, "alice", bound});
+    regions.world.Settle();
+    HandShToCa(regions);
+    DrainHkToCa(regions);
+  });
+  const auto made = cluster.Connect(kCa)->Create(core::AccountKind::kUser, "alice", "ca");
+  EXPECT_EQ(made.status().code(), Code::kTaken) << made.status();
+  EXPECT_EQ(made.status().detail(), bound.value());
 }
 
 // Another one takes the handle between any two steps of a creation.
