@@ -26,6 +26,7 @@ homeport_test(router_test
   tests/gateway_door_test.cc tests/gateway_limits_test.cc tests/gateway_fence_test.cc
   tests/acknowledgements_test.cc tests/repeat_filter_test.cc tests/token_bucket_test.cc tests/calls_test.cc tests/client_test.cc tests/client_regions_test.cc tests/session_test.cc tests/seen_messages_test.cc tests/reading_order_test.cc
   tests/drafts_test.cc tests/first_sync_test.cc tests/follower_test.cc tests/gateway_orders_test.cc tests/record_reads_test.cc tests/handles_test.cc tests/gateway_takeovers_test.cc
+  tests/trimmed_tail_test.cc
   ../core/tests/messaging/world.cc
   LINK homeport_client homeport_region_host)
 # Worlds with gateways: those of the client library, and of regions with leases.

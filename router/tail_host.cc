@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <thread>
@@ -35,6 +36,7 @@ namespace {
 constexpr core::Duration kStoreTimeout = std::chrono::seconds(10);
 constexpr core::Duration kOpenWithin = std::chrono::seconds(5);
 constexpr std::chrono::milliseconds kLookedAtEvery{100};
+constexpr core::Duration kRestatePauseMax = std::chrono::seconds(10);
 
 // Numbers above all that the region, or a command that closed its streams, ever had.
 Status ReserveAbove(coordination::BlockingStore& store, const core::RegionConfig& region,
@@ -103,12 +105,14 @@ class TailHost {
         if (!std::holds_alternative<qq::Regrouped>(news)) continue;
         return Status::Unavailable("its groups have changed: its streams are closed anew");
       }
-      const Status done = is_given_out_ ? Status() : TakeStep(stop);
+      const bool rests = is_given_out_ || pause_left_ > core::Duration(0);
+      if (pause_left_ > core::Duration(0)) pause_left_ -= kLookedAtEvery;
+      const Status done = rests ? Status() : TakeStep(stop);
       if (!done.ok() && done.message() != trouble_) {
         trouble_ = done.message();
         core::LogWarn("tail_not_closed", {{"region", region_.name}, {"why", trouble_}});
       }
-      if (is_given_out_ || !done.ok()) std::this_thread::sleep_for(kLookedAtEvery);
+      if (rests || !done.ok()) std::this_thread::sleep_for(kLookedAtEvery);
     }
     return {};
   }
@@ -120,10 +124,13 @@ class TailHost {
       return Close(core::ShardId(static_cast<uint16_t>(closed_.size())));
     }
     ASSIGN_OR_RETURN(const core::Takeover death, DeathOf(*store_, region_));
-    for (const core::Restated part : core::kRestatedInOrder) {
-      for (const ClosedStream& stream : closed_) {
-        RETURN_IF_ERROR(RestateIfTrimmed(context_, config_, stream, death, part, stop));
-      }
+    Status said = restated_.GoOn(closed_.size(), [&](size_t shard, core::Restated part) {
+      return RestateIfTrimmed(context_, config_, closed_[shard], death, part, &restated_, stop);
+    });
+    if (!said.ok()) {  // a try may read all of the store
+      restate_pause_ = std::min(2 * restate_pause_, kRestatePauseMax);
+      pause_left_ = restate_pause_;
+      return said;
     }
     is_given_out_ = true;
     core::LogInfo("tail_given_out", {{"region", region_.name}});
@@ -160,6 +167,9 @@ class TailHost {
   std::vector<ClosedStream> closed_;        // by shard
   std::atomic<bool> is_given_out_ = false;  // /readyz reads it
   std::string trouble_;                     // as it was logged last
+  RestateProgress restated_;
+  core::Duration restate_pause_ = kLookedAtEvery;
+  core::Duration pause_left_{0};
 };
 
 }  // namespace

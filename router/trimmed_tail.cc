@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <iterator>
 #include <string>
 #include <utility>
 #include <variant>
@@ -74,9 +75,27 @@ Status ApplyToTheEnd(core::Context& context, const ClosedStream& stream, uint16_
 
 }  // namespace
 
+Status RestateProgress::GoOn(size_t shards, const SayPart& say) {
+  for (; parts_ < shards * std::size(core::kRestatedInOrder); ++parts_) {
+    RETURN_IF_ERROR(say(parts_ % shards, core::kRestatedInOrder[parts_ / shards]));
+    entries_ = 0;
+  }
+  return {};
+}
+
+core::AppendEntry RestateProgress::Resuming(core::AppendEntry append) {
+  return [this, append = std::move(append), said = size_t{0}](std::string entry) mutable -> Status {
+    if (++said <= entries_) return {};
+    RETURN_IF_ERROR(append(std::move(entry)));
+    ++entries_;
+    return {};
+  };
+}
+
 Status RestateIfTrimmed(core::Context& context, const core::ClusterConfig& config,
                         const ClosedStream& stream, const core::Takeover& death,
-                        core::Restated part, const std::atomic<bool>& stop) {
+                        core::Restated part, RestateProgress* progress,
+                        const std::atomic<bool>& stop) {
   const std::string dir = config.DirectoryOf(*config.FindRegion(stream.id.incarnation()));
   const std::string mark = fmt::format("{}/RESTATED-{}", dir, stream.id.shard().value());
   if (core::Exists(mark)) return {};
@@ -84,13 +103,17 @@ Status RestateIfTrimmed(core::Context& context, const core::ClusterConfig& confi
   if (!is_trimmed) return {};
   core::LogWarn("tail_is_restated", {{"stream", fmt::format("{}", stream.id)}});
   ASSIGN_OR_RETURN(const auto store, core::RocksStore::Open(dir + "/store"));
-  RETURN_IF_ERROR(ApplyToTheEnd(context, stream, config.shards, store.get()));
+  // Each try of a part must find the same store, to come to the same entries.
+  if (!progress->is_within_part()) {
+    RETURN_IF_ERROR(ApplyToTheEnd(context, stream, config.shards, store.get()));
+    RETURN_IF_ERROR(store->Flush());
+  }
   const auto append = [&](std::string payload) -> Status {
     if (stop) return Status::Unavailable("the daemon ends");
     return stream.writer->Append(std::move(payload)).status();
   };
-  RETURN_IF_ERROR(
-      core::Restate(*store, config.shards, stream.id, death, part, core::WallNow(), append));
+  RETURN_IF_ERROR(core::Restate(*store, config.shards, stream.id, death, part, core::WallNow(),
+                                progress->Resuming(append)));
   return part == core::Restated::kMessages ? core::WriteFileAtomically(mark, "") : Status();
 }
 
