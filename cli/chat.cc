@@ -16,7 +16,7 @@
 #include "cli/messages.h"
 #include "cli/verbs.h"
 #include "core/messaging/commands.h"
-#include "router/reading_order.h"
+#include "core/messaging/reading_order.h"
 #include "router/session.h"
 
 namespace homeport::cli {
@@ -159,7 +159,7 @@ class Chat {
   std::optional<router::AccountView> to_;
   StdinLines stdin_;
   std::set<core::ClientMessageId> typed_;  // here: nobody needs to see it again
-  router::LateMessages late_;
+  core::LateMessages late_;
   bool failed_ = false;
 };
 

@@ -4,6 +4,7 @@
 #include "cli/accounts.h"
 #include "cli/messages.h"
 #include "cli/verbs.h"
+#include "core/messaging/reading_order.h"
 #include "router/view_json.h"
 
 namespace homeport::cli {
@@ -29,7 +30,7 @@ void PrintAsLines(const std::vector<SyncedMessage>& messages) {
 
 void PrintPage(const Globals& globals, const router::SyncResult& page) {
   if (globals.format == Format::kTable) {
-    PrintAsLines(page.messages);
+    PrintAsLines(core::InReadingOrder(page.messages));
     for (const router::LostName& lost : page.lost_names) {
       Say(
           fmt::format("the name {} belongs to user {}, who had it first: claim another one, and "

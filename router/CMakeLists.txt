@@ -13,7 +13,7 @@ homeport_library(front
   http_front.cc front_hub.cc gateway_host.cc account_maker.cc
   LINK homeport_api homeport_client homeport_os Boost::headers)
 homeport_library(client
-  calls.cc client.cc client_accounts.cc client_calls.cc client_names.cc session.cc seen_messages.cc reading_order.cc
+  calls.cc client.cc client_accounts.cc client_calls.cc client_names.cc session.cc seen_messages.cc
   LINK homeport_gateway homeport_os)
 homeport_library(region_host
   region_host.cc region_directory.cc region_coordination.cc region_ids.cc region_fence.cc region_metrics.cc region_watch.cc store_flusher.cc shard_digester.cc

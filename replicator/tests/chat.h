@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/format.h"
+#include "core/messaging/reading_order.h"
 #include "replicator/tests/world.h"
 
 namespace homeport::replicator {
@@ -35,6 +36,18 @@ inline void RunSeeds(uint64_t seeds, const std::function<void(uint64_t seed)>& r
     SCOPED_TRACE("HOMEPORT_SEED=" + std::to_string(seed));
     run(seed);
     if (testing::Test::HasFailure()) return;
+  }
+}
+
+// REQUIRES: each sender's client message ids ascend, and no message is there twice.
+inline void ExpectReadAsSent(const std::vector<core::SyncMessage>& messages) {
+  const std::vector<core::SyncMessage> read = core::InReadingOrder(messages);
+  EXPECT_EQ(read.size(), messages.size());
+  std::map<std::pair<Uin, Uin>, uint64_t> last_of_sender;  // in each conversation
+  for (const core::SyncMessage& message : read) {
+    uint64_t& last = last_of_sender[{message.sender, message.with()}];
+    EXPECT_LT(last, message.client_message.value()) << "in reading order: " << message.body;
+    last = message.client_message.value();
   }
 }
 
@@ -196,6 +209,7 @@ inline void Chat::CheckReceived(size_t i, const std::vector<core::SyncMessage>& 
   std::map<Uin, uint64_t> last_of_group;
   // By sender: its numbers in the order that the messages themselves tell.
   std::map<Uin, std::map<core::Stamp, uint64_t>> told;
+  std::vector<core::SyncMessage> telling;
   for (const core::SyncMessage& message : messages) {
     const auto found = expected.find(message.body);
     ASSERT_TRUE(found != expected.end()) << "a message nobody sent here: " << message.body;
@@ -214,6 +228,7 @@ inline void Chat::CheckReceived(size_t i, const std::vector<core::SyncMessage>& 
     EXPECT_EQ(message.client_message.value(), sent.number);
     if (message.id == sent.id && !sent.by_dead) {
       told[message.sender][{message.sender_epoch, core::Version(message.id.value())}] = sent.number;
+      telling.push_back(message);
     }
     uint64_t& last = last_of_sender[{message.sender, message.with()}];
     const bool group_stayed = !sent.group.has_value() || stayed(message.group);
@@ -233,6 +248,7 @@ inline void Chat::CheckReceived(size_t i, const std::vector<core::SyncMessage>& 
     if (!seen.contains(body) && world_.IsInTail(sent->id)) ++seen[body];
   }
   EXPECT_EQ(seen.size(), expected.size()) << "what person " << i << " received";
+  ExpectReadAsSent(telling);
   for (const auto& [sender, numbers] : told) {
     uint64_t before = 0;
     for (const auto& [sent, number] : numbers) {

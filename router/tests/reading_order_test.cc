@@ -1,4 +1,4 @@
-#include "router/reading_order.h"
+#include "core/messaging/reading_order.h"
 
 #include <gtest/gtest.h>
 
@@ -7,9 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "router/views.h"
+
 namespace homeport::router {
 namespace {
 
+using core::InReadingOrder;
+using core::LateMessages;
 using core::MessageId;
 using core::Uin;
 

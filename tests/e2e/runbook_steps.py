@@ -22,7 +22,8 @@ def lives(m, user, region):
 def talks(m):
     words = os.urandom(8).hex()
     m.run("send", "--from", "alice", "--to", "bob", words, "--via", "hk")
-    c.wait_for("bob has it once", lambda: m.says("sync", "bob", "--via", "hk").count(words) == 1)
+    c.wait_for("bob has it once",
+               lambda: m.says("sync", "bob", "--via", "hk", "--output", "json").count(words) == 1)
 
 
 def change_for_all(m, old, new):

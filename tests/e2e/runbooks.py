@@ -123,7 +123,8 @@ def heir_was_left_behind(m):
     for key, value in (("one", "trimmed"), ("two", "the last")):
         c.wait_for(f"record {key}", lambda: value in m.says("record", "get", "alice", "notes", key, "--via", "hk"), 10)
     for user in ("bob", "carol"):
-        c.wait_for(f"{user} has it once", lambda: m.says("sync", user, "--via", "hk").count("trimmed") == 1)
+        c.wait_for(f"{user} has it once",
+                   lambda: m.says("sync", user, "--via", "hk", "--output", "json").count("trimmed") == 1)
     rejoin(m, "sh", others=["hk"])
 
 
