@@ -16,6 +16,12 @@ Message WithoutBody(const Message& message) {
   return bare;
 }
 
+// A message keeps its place among its sender's: of one that came with a dead region's tail, the
+// recall may tell a later epoch.
+void KeepEpoch(const Message& delivered, Message* blank) {
+  if (delivered.id == blank->id) blank->epoch = delivered.epoch;
+}
+
 }  // namespace
 
 // Recall: a message is taken back, wherever it went (docs/messaging.md).
@@ -86,6 +92,9 @@ void Evaluator::Impl::RecallItem(Uin user, const Stamp& place, int64_t at_ms,
   InboxItem item{WithoutBody(message), {}, 0, at_ms};
   item.to = to;
   if (place > view.CountersOf(user).floor) {
+    const auto bytes = view.store().Get(InboxKey(shard(), user, place));
+    const auto was = bytes.has_value() ? DecodeInboxItem(*bytes) : std::nullopt;
+    if (was.has_value() && was->message.has_value()) KeepEpoch(*was->message, &*item.message);
     item.recalled = true;
     draft->Put(InboxKey(shard(), user, place), place, EncodeInboxItem(item));
   }
@@ -115,6 +124,9 @@ void Evaluator::Impl::RecallFromGroup(Uin group, const Residence& residence, con
   // A stamp above that of the row with the body. What was trimmed stays so.
   if (place > view.CountersOf(group).floor.version.value()) {
     GroupMessage blank{.group_seq = place, .message = WithoutBody(message), .at_ms = now_ms()};
+    const auto bytes = view.FindLive(GroupMessageKey(shard(), group, place));
+    const auto was = bytes.has_value() ? DecodeGroupMessage(*bytes) : std::nullopt;
+    if (was.has_value()) KeepEpoch(was->message, &blank.message);
     blank.recalled = true;
     blank.to_sender = intent.to_sender;
     draft->Put(GroupMessageKey(shard(), group, place), {epoch, Version(group_seq)},

@@ -20,6 +20,7 @@ WorldOptions Trimming(uint64_t seed) {
   options.region.retention_time = seconds(5);
   options.region.takeover = {milliseconds(150), seconds(2), milliseconds(300)};
   options.region.messaging.handles.born_in = 3;
+  options.region.messaging.group_members_max = 3;
   return options;
 }
 
@@ -68,6 +69,21 @@ class LongCut {
   void Put(size_t region, const std::string& key, const std::string& value) {
     Do(region, core::PutRecord{alice, "notes", key, value});
   }
+  Uin GroupOfAlice(const std::vector<Uin>& others) {
+    const Uin group = Do(0, core::NewUin{}).uin;
+    Do(0, core::CreateGroup{group, "crew", alice, "Crew"});
+    for (const Uin user : others) Do(0, core::JoinGroup{group, user});
+    return group;
+  }
+  bool IsMember(Uin group, Uin user) const {
+    const ShardId shard = core::ShardOf(group, world.shards());
+    return core::ReadLive(rows(), core::MemberKey(shard, group, user)).has_value();
+  }
+  size_t Received(Uin user, const std::string& body) {
+    size_t copies = 0;
+    for (const auto& message : Inbox(world, kHeir, user)) copies += message.body == body ? 1u : 0u;
+    return copies;
+  }
   std::string Record(const std::string& key) {
     const auto read = core::ReadRecord(rows(), world.shards(), alice, "notes", key);
     return read.ok() && read->record.has_value() ? read->record->value : "(none)";
@@ -100,6 +116,26 @@ TEST(TrimmedTailTest, ARegionThatIsCutOffAloneTrimsNothingOfIt) {
   scene.TakeOverMuchLater();
   scene.ComeBack();
   EXPECT_EQ(scene.Record("one"), "old");
+}
+
+TEST(TrimmedTailTest, WhatIsTakenBackAtTheHeirKeepsItsPlaceInReadingOrder) {
+  for (const bool to_group : {false, true}) {
+    LongCut scene({0});
+    const Uin to = to_group ? scene.GroupOfAlice({scene.bob}) : scene.bob;
+    scene.CutOff();
+    const core::ClientMessageId first(1), second(2);
+    for (const auto id : {first, second}) {
+      scene.Do(0, core::SendMessage{scene.alice, id, to, to_group, "hello"});
+    }
+    scene.TakeOver();
+    scene.ComeBack();
+    scene.Do(kHeir, core::RecallMessage{scene.alice, first});
+    ASSERT_TRUE(scene.world.RunToRest(seconds(60)));
+    auto messages = Inbox(scene.world, kHeir, scene.bob);
+    std::erase_if(messages, [](const auto& one) { return !one.recalled && one.body.empty(); });
+    ASSERT_EQ(messages.size(), 2u);
+    ExpectReadAsSent(messages);
+  }
 }
 
 TEST(TrimmedTailTest, RecordsAreTakenOrInConflict) {
@@ -184,8 +220,7 @@ TEST(TrimmedTailTest, AnOlderCopyAtTheOtherDeadRegionUndoesNothing) {
 
 TEST(TrimmedTailTest, AGroupThatWasHandedToANewMemberIsNoConflict) {
   LongCut scene({0, 1});
-  const Uin group = scene.Do(0, core::NewUin{}).uin;
-  scene.Do(0, core::CreateGroup{group, "crew", scene.alice, "Crew"});
+  const Uin group = scene.GroupOfAlice({});
   scene.CutOff();
   scene.Do(0, core::JoinGroup{group, scene.bob});
   scene.Do(0, core::TransferGroup{group, scene.alice, scene.bob});
