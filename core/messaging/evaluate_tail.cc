@@ -428,7 +428,8 @@ void Evaluator::Impl::TakeDevice(Uin user, const TailRow& row, const TailNews& n
   const Stamp last = LastChangeOf(row.key);
   const bool is_free = IsUnchanged(last, row, news) || (before.has_value() && before->as == last);
   if (row.deleted) {
-    if (!is_there || !is_free) return;
+    if (!is_free) return;
+    // Also one that is not here: an older copy may still come, from another dead region.
     std::erase_if(Count(user).devices, [&](const auto& one) { return one.number == number; });
     return Delete(row.key, {view.ResidenceOf(user).at.epoch, NextAccountVersion(user)});
   }

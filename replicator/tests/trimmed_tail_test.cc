@@ -200,6 +200,24 @@ TEST(TrimmedTailTest, WhatWasRemovedOrTakenBackDoesNotRise) {
   for (const auto& message : Inbox(scene.world, kHeir, scene.bob)) EXPECT_EQ(message.body, "");
 }
 
+TEST(TrimmedTailTest, AnOlderCopyAtTheOtherDeadRegionBringsNoDeviceBack) {
+  LongCut scene({0, 1});
+  scene.CutOff();
+  scene.Do(0, core::MoveHome{scene.alice, scene.world.incarnation(1)});
+  scene.world.RunFor(seconds(1));
+  const auto phone = scene.Do(1, core::RegisterDevice{scene.alice, 11, "phone"}).device;
+  scene.Do(1, core::MoveHome{scene.alice, scene.world.incarnation(0)});
+  scene.world.RunFor(seconds(1));
+  scene.WorkOn();
+  scene.world.SetCut(0, 1, true);
+  scene.Do(0, core::RemoveDevice{scene.alice, phone});
+  scene.world.RunFor(seconds(2));
+  scene.TakeOver();
+  scene.ComeBack(seconds(20));
+  const ShardId shard = core::ShardOf(scene.alice, scene.world.shards());
+  EXPECT_EQ(core::ReadCounters(scene.rows(), shard, scene.alice).counters.Find(phone), nullptr);
+}
+
 TEST(TrimmedTailTest, AnOlderCopyAtTheOtherDeadRegionUndoesNothing) {
   LongCut scene({0, 1});
   scene.CutOff();
