@@ -46,6 +46,10 @@ void Draft::Delete(std::string key, const Stamp& stamp) {
           is_dated ? EncodeNumber(static_cast<uint64_t>(now_.count())) : std::string()});
 }
 
+void Draft::DeleteAgain(std::string key, const Stamp& stamp, std::string value) {
+  AddRow({std::move(key), stamp, true, std::move(value)});
+}
+
 void Draft::Fanout(std::string item, MastershipEpoch epoch, std::vector<Uin> users,
                    std::vector<uint64_t> versions) {
   CHECK(users.size() == versions.size(), "each copy has its version", users.size());

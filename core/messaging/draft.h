@@ -24,6 +24,8 @@ class Draft {
   WallMs now() const { return now_; }
   void Put(std::string key, const Stamp& stamp, std::string value);
   void Delete(std::string key, const Stamp& stamp);
+  // As it was deleted before: `value` is what Delete gave it then.
+  void DeleteAgain(std::string key, const Stamp& stamp, std::string value);
   // users[i] gets `item` at version versions[i] of `epoch`. REQUIRES: as many versions as users.
   void Fanout(std::string item, MastershipEpoch epoch, std::vector<Uin> users,
               std::vector<uint64_t> versions);

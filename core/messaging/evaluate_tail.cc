@@ -26,6 +26,16 @@ bool ShowsTheSame(const AccountInfo& a, const AccountInfo& b) {
   return a.fields == b.fields && a.owner == b.owner && a.title == b.title && a.closed == b.closed;
 }
 
+// The row's own time, if it has one: an entry that was restated is younger than what it says.
+int64_t WrittenAtMs(const TailRow& row, const TailNews& news) {
+  if (row.deleted && row.value.size() == sizeof(uint64_t)) {
+    return static_cast<int64_t>(DecodeNumber(row.value));
+  }
+  const bool is_record = TableOf(row.key) == Table::kRecord && !row.deleted;
+  const auto record = is_record ? DecodeRecord(row.value) : std::nullopt;
+  return record.has_value() ? record->changed_at_ms : news.written_at.count();
+}
+
 }  // namespace
 
 // ---- at the heir
@@ -372,12 +382,9 @@ void Evaluator::Impl::PutNext(std::string key, Uin owner, std::string value) {
 
 void Evaluator::Impl::AddConflict(Uin owner, const TailRow& row, const TailNews& news) {
   if (options.messaging.takeover_bug == PlantedTakeoverBug::kConflictDropped) return;
-  // An entry that was restated is younger than what it says.
-  const bool is_record = TableOf(row.key) == Table::kRecord && !row.deleted;
-  const auto record = is_record ? DecodeRecord(row.value) : std::nullopt;
-  const int64_t at_ms = record.has_value() ? record->changed_at_ms : news.written_at.count();
-  PutNext(ConflictKey(shard(), owner, row.key, news.takeover), owner,
-          EncodeConflict({news.takeover, at_ms, row.deleted, row.value, row.stamp}));
+  PutNext(
+      ConflictKey(shard(), owner, row.key, news.takeover), owner,
+      EncodeConflict({news.takeover, WrittenAtMs(row, news), row.deleted, row.value, row.stamp}));
 }
 
 // ---- what is never in conflict

@@ -94,7 +94,7 @@ class Restater {
   // ---- rows
 
   void Say(std::string_view key, const Row& row) {
-    if (row.deleted) return draft_.Delete(std::string(key), row.stamp);
+    if (row.deleted) return draft_.DeleteAgain(std::string(key), row.stamp, row.value);
     draft_.Put(std::string(key), row.stamp, row.value);
   }
 

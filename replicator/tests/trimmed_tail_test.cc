@@ -156,6 +156,22 @@ TEST(TrimmedTailTest, RecordsAreTakenOrInConflict) {
   EXPECT_EQ(core::DecodeRecord(scene.Conflicts()[0].old.value)->value, "old");
 }
 
+TEST(TrimmedTailTest, AConflictTellsWhenItsRowWasDeleted) {
+  LongCut scene({0, 1});
+  scene.Put(0, "both", "before");
+  scene.CutOff();
+  scene.Do(0, core::DeleteRecord{scene.alice, "notes", "both"});
+  scene.Put(0, "clock", "");
+  const auto soon_after =
+      core::ReadRecord(scene.world.rows(0), scene.world.shards(), scene.alice, "notes", "clock");
+  scene.TakeOverMuchLater();
+  scene.Put(kHeir, "both", "new");
+  scene.ComeBack();
+  ASSERT_EQ(scene.Conflicts().size(), 1u);
+  EXPECT_LT(std::abs(scene.Conflicts()[0].old.written_at_ms - soon_after->record->changed_at_ms),
+            1000);
+}
+
 TEST(TrimmedTailTest, AccountsProfilesContactsAndNamesComeBack) {
   LongCut scene({0, 1});
   const uint16_t shards = scene.world.shards();
