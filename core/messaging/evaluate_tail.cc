@@ -192,15 +192,22 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
   const PlantedTakeoverBug bug = options.messaging.takeover_bug;
   const std::optional<Taken> before = FindTaken(owner, row.key);
   const bool is_same_tail = before.has_value() && before->takeover == news.takeover;
-  if (is_same_tail && row.stamp <= before->stamp) return;  // it comes again
+  if (is_same_tail && row.stamp < before->stamp) return;
+  const bool comes_again = is_same_tail && row.stamp == before->stamp;
   // Whoever serves a user after a takeover writes with an epoch in it, or in a later one; and who
   // had moved on from the dead region before, with one above the row's.
   const Stamp last = LastChangeOf(row.key);
   const bool is_free = IsUnchanged(last, row, news) || (is_same_tail && before->as == last) ||
                        bug == PlantedTakeoverBug::kTailOverwrites;
+  // What could not be taken is tried again: it may have lacked a row that was restated since.
+  const bool was_refused =
+      is_same_tail && is_free &&
+      view.FindLive(ConflictKey(shard(), owner, row.key, news.takeover)).has_value();
+  if (comes_again && !was_refused) return;
   const bool stands = StandsAlready(owner, row);
   const bool is_taken = stands || (is_free && TakeRow(owner, row).ok());
-  if (!is_taken) AddConflict(owner, row, news);
+  if (!is_taken && !comes_again) AddConflict(owner, row, news);
+  if (is_taken && was_refused) DropConflict(owner, row, news);
   if (is_taken && !stands && !row.deleted && TableOf(row.key) == Table::kMember) {
     SendMissed(owner, UserOfMemberKey(row.key), DecodeMember(row.value).value_or(now_ms()));
   }
@@ -209,7 +216,7 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
   // still come, from another dead region.
   if (is_taken && as.epoch.takeover < news.takeover && row.stamp <= as) return;
   if (bug == PlantedTakeoverBug::kTakenForgotten) return;
-  NoteTaken(owner, row.key, {news.takeover, row.stamp, is_free && is_taken ? as : Stamp()});
+  NoteTaken(owner, row.key, {news.takeover, row.stamp, is_free ? as : Stamp()});
 }
 
 std::optional<Taken> Evaluator::Impl::FindTaken(Uin owner, const std::string& row) const {
@@ -385,6 +392,11 @@ void Evaluator::Impl::AddConflict(Uin owner, const TailRow& row, const TailNews&
   PutNext(
       ConflictKey(shard(), owner, row.key, news.takeover), owner,
       EncodeConflict({news.takeover, WrittenAtMs(row, news), row.deleted, row.value, row.stamp}));
+}
+
+void Evaluator::Impl::DropConflict(Uin owner, const TailRow& row, const TailNews& news) {
+  const std::string key = ConflictKey(shard(), owner, row.key, news.takeover);
+  Delete(key, NextStamp(key, owner));
 }
 
 // ---- what is never in conflict

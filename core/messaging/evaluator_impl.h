@@ -257,6 +257,7 @@ struct Evaluator::Impl {
   Stamp NextStamp(const std::string& key, Uin owner);
   void PutNext(std::string key, Uin owner, std::string value);
   void AddConflict(Uin owner, const TailRow& row, const TailNews& news);
+  void DropConflict(Uin owner, const TailRow& row, const TailNews& news);
   void LearnRecall(Uin sender, const TailRow& row);
   void LearnExecuted(Uin owner, const TailRow& row);
   void LearnHalves(Uin user, Uin peer, const Contact& theirs);

@@ -265,6 +265,26 @@ TEST(TrimmedTailTest, AGroupThatWasHandedToANewMemberIsNoConflict) {
   EXPECT_EQ(core::FindAccount(scene.rows(), scene.world.shards(), group)->owner, scene.bob);
 }
 
+TEST(TrimmedTailTest, AGroupIsHandedOnBehindTheGapToWhoJoinedInIt) {
+  LongCut scene({0, 1});
+  const Uin group = scene.GroupOfAlice({});
+  scene.CutOff();
+  scene.Do(0, core::JoinGroup{group, scene.bob});
+  scene.WorkOn();
+  scene.world.SetCut(0, 1, true);  // no more is trimmed
+  scene.Do(0, core::RenameGroup{group, scene.alice, "Bob's"});
+  scene.Do(0, core::SendMessage{scene.alice, core::ClientMessageId(1), group, true, "yours"});
+  scene.Do(0, core::TransferGroup{group, scene.alice, scene.bob});
+  scene.Do(0, core::LeaveGroup{group, scene.alice});
+  scene.world.RunFor(seconds(2));
+  scene.TakeOver();
+  scene.ComeBack(seconds(20));
+  EXPECT_TRUE(scene.Conflicts().empty());
+  EXPECT_EQ(core::FindAccount(scene.rows(), scene.world.shards(), group)->owner, scene.bob);
+  EXPECT_FALSE(scene.IsMember(group, scene.alice));
+  EXPECT_EQ(scene.Received(scene.bob, "yours"), 1u);
+}
+
 TEST(TrimmedTailTest, EachMessageComesOnce) {
   RunSeeds(4, [](uint64_t seed) {
     LongCut scene({0, 1}, seed);
