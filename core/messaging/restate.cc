@@ -28,17 +28,16 @@ class Restater {
         draft_(now) {}
 
   Status SayRows() {
-    // Who joined, then the account, then who left: a group's owner is a member at each step. Else
-    // accounts come first: what is said of somebody who is not known has to wait.
-    ForRows(shard_, Table::kMember, [&](std::string_view key, const Row& row) {
-      if (!row.deleted && WasOfTheDead(OwnerOfKey(key))) Say(key, row);
-    });
-    for (const Table table :
-         {Table::kAccount, Table::kMember, Table::kDevice, Table::kContact, Table::kConversation,
-          Table::kRecord, Table::kExecuted, Table::kTaken, Table::kOwnedHandles}) {
-      ForRows(shard_, table, [&](std::string_view key, const Row& row) {
-        if (WasOfTheDead(OwnerOfKey(key))) SayOwned(key, row);
-      });
+    // Who left makes room for who joined. But a group's owner is a member at each step: the new one
+    // joins with the account, and the old one can leave only then. Else accounts come first: what
+    // is said of somebody who is not known has to wait.
+    SayMembers(Members::kLeft);
+    SayTable(Table::kAccount);
+    SayMembers(Members::kLeft);
+    SayMembers(Members::kJoined);
+    for (const Table table : {Table::kDevice, Table::kContact, Table::kConversation, Table::kRecord,
+                              Table::kExecuted, Table::kTaken, Table::kOwnedHandles}) {
+      SayTable(table);
     }
     for (const Table table : {Table::kName, Table::kJournal}) {
       ForRows(shard_, table, [&](std::string_view key, const Row& row) {
@@ -57,6 +56,7 @@ class Restater {
   }
 
  private:
+  enum class Members : uint8_t { kLeft, kJoined };
   using Visit = std::function<void(std::string_view key, std::string_view value)>;
 
   void ForValues(ShardId shard, Table table, const Visit& visit) {
@@ -98,23 +98,40 @@ class Restater {
     draft_.Put(std::string(key), row.stamp, row.value);
   }
 
+  void SayTable(Table table) {
+    ForRows(shard_, table, [&](std::string_view key, const Row& row) {
+      if (WasOfTheDead(OwnerOfKey(key))) SayOwned(key, row);
+    });
+  }
+
+  void SayMembers(Members which) {
+    ForRows(shard_, Table::kMember, [&](std::string_view key, const Row& row) {
+      if (row.deleted == (which == Members::kLeft) && WasOfTheDead(OwnerOfKey(key))) Say(key, row);
+    });
+  }
+
+  void SayOwnerJoined(const AccountInfo& group) {
+    const std::string key = MemberKey(shard_, group.uin, group.owner);
+    if (const std::optional<Row> row = ReadRow(store_, key)) Say(key, *row);
+  }
+
   // Under the stamp of what its owner did last: a row that was written for another reason the heir
   // passes over (docs/return.md, rules 2 and 7).
   void SayOwned(std::string_view key, Row row) {
     switch (TableOf(key)) {
-      case Table::kAccount:
-        if (auto account = DecodeAccount(row.value); account && account->changed != Stamp()) {
+      case Table::kAccount: {
+        auto account = DecodeAccount(row.value);
+        if (account && account->owner != Uin()) SayOwnerJoined(*account);
+        if (account && account->changed != Stamp()) {
           row.stamp = std::exchange(account->changed, {});
           row.value = EncodeAccount(*account);
         }
         break;
+      }
       case Table::kContact:
         if (const auto contact = DecodeContact(row.value); contact && contact->own_at != Stamp()) {
           row.stamp = contact->own_at;
         }
-        break;
-      case Table::kMember:
-        if (!row.deleted) return;  // said already
         break;
       case Table::kTaken:
         if (key != ReleasedNamesKey(shard_, OwnerOfKey(key))) return;

@@ -285,6 +285,25 @@ TEST(TrimmedTailTest, AGroupIsHandedOnBehindTheGapToWhoJoinedInIt) {
   EXPECT_EQ(scene.Received(scene.bob, "yours"), 1u);
 }
 
+TEST(TrimmedTailTest, WhoLeftAFullGroupMakesRoomForWhoJoined) {
+  LongCut scene({0, 1});
+  const Uin stays = scene.world.MustCreate(0, AccountKind::kUser, "stays");
+  const Uin leaves = scene.world.MustCreate(0, AccountKind::kUser, "leaves");
+  const Uin joins = scene.world.MustCreate(0, AccountKind::kUser, "joins");
+  const Uin group = scene.GroupOfAlice({stays, leaves});
+  scene.CutOff();
+  scene.Do(0, core::LeaveGroup{group, leaves});
+  scene.Do(0, core::JoinGroup{group, scene.bob});
+  scene.Do(0, core::TransferGroup{group, scene.alice, scene.bob});
+  scene.Do(0, core::LeaveGroup{group, scene.alice});
+  scene.Do(0, core::JoinGroup{group, joins});
+  scene.Do(0, core::SendMessage{stays, core::ClientMessageId(1), group, true, "welcome"});
+  scene.TakeOverMuchLater();
+  scene.ComeBack();
+  EXPECT_TRUE(scene.Conflicts().empty());
+  for (const Uin user : {scene.bob, joins}) EXPECT_EQ(scene.Received(user, "welcome"), 1u);
+}
+
 TEST(TrimmedTailTest, EachMessageComesOnce) {
   RunSeeds(4, [](uint64_t seed) {
     LongCut scene({0, 1}, seed);
