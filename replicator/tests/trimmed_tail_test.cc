@@ -304,6 +304,22 @@ TEST(TrimmedTailTest, WhoLeftAFullGroupMakesRoomForWhoJoined) {
   for (const Uin user : {scene.bob, joins}) EXPECT_EQ(scene.Received(user, "welcome"), 1u);
 }
 
+// A limit that docs/return.md tells.
+TEST(TrimmedTailTest, WhoWasRemovedInTheGapStillGetsWhatWasSentBehindIt) {
+  LongCut scene({0, 1});
+  const Uin group = scene.GroupOfAlice({scene.bob});
+  scene.CutOff();
+  scene.Do(0, core::RemoveMember{group, scene.alice, scene.bob});
+  scene.WorkOn();
+  scene.world.SetCut(0, 1, true);
+  scene.Do(0, core::SendMessage{scene.alice, core::ClientMessageId(1), group, true, "behind"});
+  scene.world.RunFor(seconds(2));
+  scene.TakeOver();
+  scene.ComeBack(seconds(20));
+  EXPECT_FALSE(scene.IsMember(group, scene.bob));
+  EXPECT_EQ(scene.Received(scene.bob, "behind"), 1u);
+}
+
 TEST(TrimmedTailTest, EachMessageComesOnce) {
   RunSeeds(4, [](uint64_t seed) {
     LongCut scene({0, 1}, seed);
