@@ -8,8 +8,8 @@ info:
     compares the two.
 
     Any region serves any request: one whose home is elsewhere is passed on, and its answer names that region in the header
-    `Homeport-Home`. MOVED (421) is the answer only when the home cannot be reached from here, on the stream, and to a request with the
-    header `Homeport-Forward: no`.
+    `Homeport-Home`. MOVED (421) is the answer only when the home cannot be reached from here or is not in this front's configuration,
+    when the request was passed on three times already, on the stream, and to a request with the header `Homeport-Forward: no`.
 paths:
   /v1/hello:
     get:
