@@ -44,7 +44,8 @@ def damage_words(m, replica):
 
 
 def carol_has_the_words(m):
-    c.wait_for("carol has them once", lambda: m.says("sync", "carol", "--via", "ca").count(WORDS) == 1)
+    c.wait_for("carol has them once",
+               lambda: m.says("sync", "carol", "--via", "ca", "--output", "json").count(WORDS) == 1)
 
 
 def replicas_die(m):
