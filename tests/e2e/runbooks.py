@@ -290,7 +290,10 @@ def accepting_missing_entries(m):
 
 def changing_an_address(m):
     gateway = m.table("sh")["gateway"]
-    change_for_all(m, gateway, m.elsewhere(gateway))
+    other = m.elsewhere(gateway)
+    m.text = m.text.replace(gateway, other)
+    c.check("its daemon says" not in m.says("status"), "a daemon that is well is not blamed for a wrong address")
+    change_for_all(m, gateway, other)
 
 
 RUNBOOKS = (moving_users, upgrading, maintenance, adding_a_region, dead_and_back, aborting_a_failover,
