@@ -99,10 +99,15 @@ docker-test: docker-deps build  ## Scenarios in containers: SCENARIOS="zone_lost
 	@$(ENGINE) run sh -c 'docker/image.sh $(PREBUILT) && python3 tests/scenarios/run.py --backend docker \
 	  $(if $(filter all,$(SCENARIOS)),docker/scenarios/*.toml --seed 1,$(SCENARIOS:%=docker/scenarios/%.toml))'
 ifneq ($(filter all,$(SCENARIOS)),)
-	@scripts/build-commit.sh $(FROM) build-from
-	@$(ENGINE) run python3 tests/scenarios/run.py --backend docker --upgrade-from build-from/bin \
-	  docker/scenarios/rolling_restart.toml
+	@$(if $(PREBUILT),$(MAKE) --no-print-directory docker-upgrade-test,echo "make: no Debian 12: the upgrade is skipped" >&2)
 endif
+
+# With the image that docker-test has made. FROM is built here, and runs in the containers.
+.PHONY: docker-upgrade-test
+docker-upgrade-test:
+	@scripts/build-commit.sh $(FROM) build-from
+	@$(ENGINE) run python3 tests/scenarios/run.py --backend docker --out scenario-runs/upgrade \
+	  --upgrade-from build-from/bin docker/scenarios/rolling_restart.toml
 
 check: format-check lint test  ## Format, lint, all tests
 
