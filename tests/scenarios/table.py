@@ -52,7 +52,7 @@ def merge(text, head, new):
 def main():
     with open(DOC) as file:
         text = file.read()
-    for path in sorted(glob.glob(os.path.join(sys.argv[1], "*", "report.json"))):
+    for path in sorted(glob.glob(os.path.join(sys.argv[1], "**", "report.json"), recursive=True)):
         with open(path) as file:
             report = json.load(file)
         name = report["scenario"].removesuffix("-upgrade")
