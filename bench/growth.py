@@ -2,7 +2,7 @@
 """Messages a second while the store grows: `bench/growth.py [MESSAGES [REGIONS]]`, with HOMEPORT_BIN=build/bin.
 
 One-to-one messages inside sh at full speed, until MESSAGES (10 million) are stored; no compaction is waited for. The other
-REGIONS (`sh,hk`; default: none) replay them on the same processors. The last column does not depend on how busy the host is.
+REGIONS (`sh,hk`; default: none) replay them on the same processors. What each round's warm-up stores is not counted.
 """
 
 import glob
