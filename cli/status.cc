@@ -45,9 +45,10 @@ ReplicaProbe Probe(const core::ReplicaConfig& replica) {
 }
 
 // A daemon that must not serve opens no gateway, but says at /readyz why, and what to do.
+// Its code does not tell: it is ready to give its tail out.
 std::string WhyDown(const core::RegionConfig& region, const Status& of_gateway) {
   const auto answer = HttpGet(region.http, "/readyz", kProbeTimeout);
-  if (!answer.ok() || answer->code == 200) return of_gateway.message();
+  if (!answer.ok() || answer->body == "ok\n") return of_gateway.message();
   return fmt::format("its gateway does not answer, and its daemon says: {}",
                      answer->body.substr(0, answer->body.find('\n')));
 }
