@@ -56,6 +56,15 @@ struct Writer::Impl {
   void SendProbe(size_t replica) { Send(replica, Fence{options.stream, grant.epoch, kSeqMax}); }
   void SendAppend(size_t replica, EntryRun run);
   void SendBatch(size_t replica, uint64_t number);
+  static bool IsReadFirst(size_t replica) { return replica % 3 == 0; }
+  // Open is never held back, and what is trimmed is known to be committed.
+  Seq NewsOf(Seq released) const {
+    const bool holds = options.holds_news && phase == WriterPhase::kActive;
+    return holds ? std::max({released, open, trimmed}) : committed;
+  }
+  Seq NewsFor(size_t replica) const {
+    return NewsOf(IsReadFirst(replica) ? released_to_first : released_to_all);
+  }
   bool MayAnnounce(size_t replica) const {
     return phase == WriterPhase::kActive ||
            (phase == WriterPhase::kOpening && replica / 3 == choice.current());
@@ -67,6 +76,10 @@ struct Writer::Impl {
   void On(const WriterTick&) {}
   void On(const TrimThrough& trim) {
     if (trim.through <= committed) trimmed = std::max(trimmed, trim.through);
+  }
+  void On(const ReleaseNews& release) {
+    released_to_first = committed;
+    if (release.to_all) released_to_all = committed;
   }
   bool IsForUs(size_t replica, StreamId stream, WriterEpoch epoch, DiskId disk) const {
     return stream == options.stream && epoch == grant.epoch &&
@@ -111,6 +124,8 @@ struct Writer::Impl {
   Seq open;
   Seq committed;  // up to Open's commit: base
   Seq trimmed;
+  Seq released_to_first;
+  Seq released_to_all;
   Seq next = Seq(1);  // to be assigned
 
   std::vector<ReplicaProgress> replicas;  // 3 * group + slot
@@ -137,10 +152,13 @@ void Writer::Impl::SendAppend(size_t replica, EntryRun run) {
   CHECK(MayAnnounce(replica), "the chain is announced only after the fill", replica);
   CHECK(phase == WriterPhase::kActive || committed == base, "nothing above base is announced yet",
         committed, base);
-  replicas[replica].Told(now, committed, trimmed);
+  // News that ride along cost nothing, unless they set readers going.
+  const Seq news = IsReadFirst(replica) ? NewsFor(replica) : committed;
+  CHECK(news <= committed, "only what is committed is announced", news, committed);
+  replicas[replica].Told(now, news, trimmed);
   // A long chain is not carried with every batch.
   Send(replica, Append{options.stream, grant.epoch, replicas[replica].has_chain() ? Chain() : chain,
-                       std::move(run), committed, trimmed});
+                       std::move(run), news, trimmed});
 }
 
 void Writer::Impl::SendBatch(size_t replica, uint64_t number) {
@@ -373,7 +391,7 @@ void Writer::Impl::ServeTimers() {
   if (phase == WriterPhase::kFencing) return;
   for (size_t r = 0; r < replicas.size(); ++r) {
     ReplicaProgress& replica = replicas[r];
-    if (MayAnnounce(r)) replica.OfferNews(now, committed, trimmed);
+    if (MayAnnounce(r)) replica.OfferNews(now, NewsFor(r), trimmed);
     const std::optional<Instant> deadline = replica.Deadline();
     if (!deadline || *deadline > now) continue;
     const ReplicaProgress::Due due = replica.OnTimer(now, MayAnnounce(r), log);
@@ -479,6 +497,10 @@ std::optional<Instant> Writer::NextDeadline() const {
     if (deadline && (!first || *deadline < *first)) first = deadline;
   }
   return first;
+}
+
+bool Writer::HoldsNews() const {
+  return impl_->NewsOf(impl_->released_to_all) < impl_->committed;
 }
 
 WriterStatus Writer::Status() const {

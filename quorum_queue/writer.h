@@ -62,6 +62,8 @@ struct WriterOptions {
   core::Duration resend_after = std::chrono::milliseconds(250);  // no answer: ask again
   core::Duration resend_after_max = std::chrono::seconds(2);     // doubling up to this
   core::Duration announce_after = std::chrono::milliseconds(3);  // idle: news of committed
+  // News of committed wait for ReleaseNews: for a driver that sends those of many streams together.
+  bool holds_news = false;
   // Asks whether a newer writer exists, so that one that was replaced learns of it though it has
   // nothing to write.
   core::Duration look_after = std::chrono::seconds(1);
@@ -85,7 +87,11 @@ struct WriterTick {};
 struct TrimThrough {
   Seq through;
 };
-using WriterEvent = std::variant<AnswerReceived, WriterFlush, WriterTick, TrimThrough>;
+// What is committed by now may be announced (WriterOptions::holds_news).
+struct ReleaseNews {
+  bool to_all = true;  // else only to the first replica of each group, which readers ask first
+};
+using WriterEvent = std::variant<AnswerReceived, WriterFlush, WriterTick, TrimThrough, ReleaseNews>;
 
 // ---- effects
 
@@ -140,6 +146,8 @@ class Writer {
 
   void Step(core::Instant now, WriterEvent event, std::vector<WriterEffect>* effects);
   std::optional<core::Instant> NextDeadline() const;
+  // Something is committed that was not released to all replicas.
+  bool HoldsNews() const;
   WriterStatus Status() const;
   void CheckInvariants() const;
 

@@ -42,6 +42,7 @@ bool Applier::Apply(Instant now, std::string_view payload, uint64_t log_bytes, O
     out->Tell("store_ok", fmt::format("stream={}", stream_));
   }
   applied_ = applied_ + 1;
+  if (summary.addresses_others || !summary.moved.empty()) last_awaited_ = applied_;
   if (!payload.empty()) written_at_ = summary.written_at;
 
   RegionStats& stats = out->stats();

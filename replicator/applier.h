@@ -32,6 +32,8 @@ class Applier {
   }
 
   Seq applied() const { return applied_; }
+  // The last entry that another region acts on: it has an intent for one, or changes a home.
+  Seq last_awaited() const { return last_awaited_; }
   // When the last applied entry was written at its home; 0 when none was since the start.
   core::WallMs written_at() const { return written_at_; }
   // The store refused the last entry. Apply tries again from NextDeadline() on.
@@ -45,6 +47,7 @@ class Applier {
   const core::ApplyContext context_;
   core::Store* store_;
   Seq applied_;
+  Seq last_awaited_;
   core::WallMs written_at_{0};
   core::WriteBatch batch_;  // kept for its memory
   std::optional<Instant> retry_at_;

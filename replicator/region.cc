@@ -57,6 +57,7 @@ struct Region::Impl {
   // may be given up at no cost.
   bool lacks_relay = false;
   Instant last_step{};
+  Instant announce_at{};  // the next round, at the earliest
   Trimmer trimmer;
   std::optional<TakeoverParticipant> participant;
   std::optional<Instant> flush_at;  // while none is under way
@@ -68,6 +69,7 @@ struct Region::Impl {
   void Start(Instant now, Outbox* out);
   void On(Instant now, QueueAnswer& event, Outbox* out);
   void On(Instant now, qq::ReadNotSent& event, Outbox* out);
+  void On(Instant now, qq::ReleaseNews event, Outbox* out);
   void On(Instant now, Execute& event, Outbox* out);
   void On(Instant now, Regrant& event, Outbox* out);
   void On(Instant now, UseIds& event, Outbox* out);
@@ -83,6 +85,8 @@ struct Region::Impl {
   Replayer* ReplayerOf(StreamId stream);
   void HandOver(Outbox* out);
   void ApplyReplayed(Instant now, Outbox* out);
+  void Announce(Instant now, Outbox* out);
+  bool HoldsNews() const { return std::ranges::any_of(shards, &ShardPrimary::HoldsNews); }
   void FlushIfDue(Instant now, Outbox* out);
   void KeepForAway(Instant now, Outbox* out);
   void TellAway(const std::vector<core::AwayRegion>& before, Outbox* out);
@@ -122,6 +126,7 @@ Region::Impl::Impl(RegionOptions o, core::Store* store, std::vector<qq::Grant> g
     primary.streams = streams;
     primary.writer = options.writer;
     primary.writer.preferred_group = shard;  // spread over the groups
+    primary.writer.holds_news = true;
     primary.reader_credit_bytes = options.reader_credit_bytes;
     primary.session_base = options.session_base;
     primary.entry_bytes_max = options.entry_bytes_max;
@@ -277,10 +282,26 @@ void Region::Impl::On(Instant now, EndOfTurn& event, Outbox* out) {
   }
   participant->Advance(now, out);
   if (out->why_stop().has_value()) return;  // whoever is dead appends nothing more
+  Announce(now, out);
   for (auto& shard : shards) {
     shard->EndOfTurn(now, event.wall, out);
     HandOver(out);
   }
+}
+
+// All shards together: what is awaited may need entries of the others, and they share its syncs.
+void Region::Impl::Announce(Instant now, Outbox* out) {
+  if (now >= announce_at && HoldsNews()) {
+    announce_at = now + options.announce_every;
+    On(now, qq::ReleaseNews{}, out);
+  } else if (std::ranges::any_of(shards, &ShardPrimary::HoldsAwaitedNews)) {
+    On(now, qq::ReleaseNews{.to_all = false}, out);
+  }
+}
+
+void Region::Impl::On(Instant now, qq::ReleaseNews event, Outbox* out) {
+  for (auto& shard : shards) shard->ReleaseNews(now, event, out);
+  HandOver(out);
 }
 
 void Region::Impl::On(Instant now, RegionTick&, Outbox* out) {
@@ -476,6 +497,7 @@ std::optional<Instant> Region::NextDeadline() const {
   for (const auto& shard : impl_->shards) add(shard->NextDeadline());
   for (const auto& replayer : impl_->replayers) add(replayer->NextDeadline());
   add(impl_->participant->NextDeadline());
+  if (impl_->HoldsNews()) add(std::max(impl_->announce_at, impl_->last_step));
   if (!impl_->flushing && impl_->participant->wants_flush()) return impl_->last_step;
   if (!impl_->flushing && impl_->trimmer.dirty()) add(impl_->flush_at);
   return first;

@@ -63,6 +63,9 @@ struct RegionOptions {
   // does not serve; past that nothing is replayed.
   uint64_t pending_bytes_max = 64 << 20;
   core::Duration flush_every = std::chrono::seconds(10);  // of the store, while there is news
+  // The least time between two announcements of commits that no other region acts on
+  // (docs/replication.md, "Announcing commits").
+  core::Duration announce_every = std::chrono::milliseconds(8);
   // What one own stream keeps for a region that does not follow; 0: for ever.
   uint64_t retention_bytes = 0;
   core::Duration retention_time{0};  // of this daemon's running
@@ -126,9 +129,11 @@ struct EndOfTurn {
 // NextDeadline has come. It may lie in the past when a turn left work over: then tick and end the
 // turn at once.
 struct RegionTick {};
-using RegionEvent = std::variant<QueueAnswer, quorum_queue::ReadNotSent, Execute, Regrant, UseIds,
-                                 ReplicasChanged, RelayPersisted, RelayLoaded, StoreFlushed,
-                                 TakeoverStateKnown, RelayFetched, EndOfTurn, RegionTick>;
+// With ReleaseNews a driver that is about to end has all commits announced.
+using RegionEvent =
+    std::variant<QueueAnswer, quorum_queue::ReadNotSent, quorum_queue::ReleaseNews, Execute,
+                 Regrant, UseIds, ReplicasChanged, RelayPersisted, RelayLoaded, StoreFlushed,
+                 TakeoverStateKnown, RelayFetched, EndOfTurn, RegionTick>;
 
 // ---- effects
 

@@ -512,6 +512,11 @@ void ShardPrimary::Tick(Instant now, Outbox* out) {
   commands_.AnswerExpired(now, out);
 }
 
+void ShardPrimary::ReleaseNews(Instant now, qq::ReleaseNews release, Outbox* out) {
+  released_ = applier_.applied();
+  if (!stopped_ && HoldsNews()) StepWriter(now, release, out);
+}
+
 void ShardPrimary::Stop(const std::string& why, Outbox* out) {
   if (stopped_) return;
   stopped_ = true;

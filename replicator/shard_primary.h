@@ -100,6 +100,7 @@ class ShardPrimary {
   // Evaluates what waits and sends it.
   void EndOfTurn(Instant now, core::WallMs wall, Outbox* out);
   void Tick(Instant now, Outbox* out);
+  void ReleaseNews(Instant now, quorum_queue::ReleaseNews release, Outbox* out);
   // Entries of the own stream up to `through` may go: once the stream is open, at the end of a
   // turn. REQUIRES: applied.
   void Trim(Seq through) { trim_ = std::max(trim_, through); }
@@ -115,6 +116,9 @@ class ShardPrimary {
   std::optional<Instant> NextDeadline() const;
   // Up to where the intents for an away region need no entry of this stream any more.
   Seq KeptThrough(Incarnation region) const { return keeper_.through(region); }
+  // Of commits, which ReleaseNews lets go; and among them of one that another region acts on.
+  bool HoldsNews() const { return writer_->HoldsNews(); }
+  bool HoldsAwaitedNews() const { return applier_.last_awaited() > released_ && HoldsNews(); }
   // EndOfTurn has more to do at once.
   bool more() const { return more_; }
   bool ready() const { return evaluator_ != nullptr && !stopped_; }
@@ -246,6 +250,7 @@ class ShardPrimary {
   std::deque<InFlight> in_flight_;
   uint64_t in_flight_bytes_ = 0;
   Seq committed_;
+  Seq released_;        // what was applied at the last ReleaseNews
   bool flush_ = false;  // submitted since the last flush
   bool more_ = false;
 };

@@ -65,8 +65,7 @@ constexpr uint64_t kRelayLoadBytes = 1 << 20;
 constexpr uint64_t kBusyWindowBytes = 4 << 20;  // of a writer's 32 MiB
 constexpr Duration kStopLookedAtEvery = std::chrono::milliseconds(50);
 constexpr Duration kPublishEvery = std::chrono::seconds(1);
-// Other regions hear of an entry when its home's replicas know that it is committed: they are told
-// at once, with the next append or by a record of its own.
+// The region chooses when commits are announced: its writers add no wait of their own.
 constexpr Duration kAnnounceAfter = std::chrono::microseconds(0);
 
 // How the flush under way ended, left by the flusher's thread for the loop.
@@ -342,6 +341,8 @@ Status RegionHostImpl::Run(const std::atomic<bool>& stop) {
     if (end >= next_publish_) Publish(end);
     if (why_stop_.ok()) Wait();
   }
+  Step(SteadyNow(), quorum_queue::ReleaseNews{});
+  CarryOut();
   DrainRows();  // the flusher's last act takes it to the disk
   pulse_.Tell({false, why_stop_.ok() ? "stopping" : why_stop_.message()});
   if (!why_stop_.ok()) {

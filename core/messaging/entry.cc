@@ -378,7 +378,10 @@ class Applier {
     PendingIntent pending{shard, stream_, seq_, index, EncodePendingIntent(target, intent)};
     batch_->Put(KeyOfPending(role, shard, stream_, {seq_, index}), pending.bytes);
     if (context_.pending != nullptr) context_.pending->Add({role, shard, stream_}, {seq_, index});
-    if (HeirOf(role) != context_.self) return {};
+    if (HeirOf(role) != context_.self) {
+      summary_->addresses_others = true;
+      return {};
+    }
     if (role != context_.self) pending.role = role;
     summary_->pending.push_back(std::move(pending));
     return {};

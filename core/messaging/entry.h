@@ -69,6 +69,7 @@ struct ApplySummary {
   // It changes rows, addresses someone or gives out ids: others have a reason to report that they
   // have it. Reports and bare cursors are none, or reports would answer reports for ever.
   bool work = false;
+  bool addresses_others = false;  // it has an intent that another region is to consume
   std::optional<Report> report;
   // That the entry tells of. In the rows, too, if it is the next one for this region.
   std::optional<Takeover> takeover;

@@ -327,6 +327,49 @@ TEST(WriterTest, TheNextBatchCarriesTheNews) {
   EXPECT_EQ(h.sent[0].size(), 1u);
 }
 
+// Entries 2 and 3 are committed, and nothing is released.
+class HeldNewsTest : public testing::Test {
+ protected:
+  HeldNewsTest() {
+    h_.Open();
+    for (const char* payload : {"a", "b"}) {
+      h_.SubmitAndFlush(payload);
+      h_.DeliverAll({0, 1, 2});
+    }
+  }
+  // What each replica knows to be committed, some time later.
+  Seqs Known() {
+    h_.RunTimers(1000);
+    h_.DeliverAll({0, 1, 2});
+    Seqs known;
+    for (const auto& replica : h_.replicas) known.push_back(replica.committed.value());
+    return known;
+  }
+  static WriterOptions Holding() {
+    WriterOptions options;
+    options.holds_news = true;
+    return options;
+  }
+  WriterHarness h_{5, 1, Holding()};
+};
+
+TEST_F(HeldNewsTest, GoToTheFirstReplicaOrToAllWhenReleased) {
+  EXPECT_EQ(h_.Status().committed, Seq(3));
+  EXPECT_EQ(Known(), (Seqs{1, 2, 2}));
+  h_.Step(ReleaseNews{.to_all = false});
+  EXPECT_EQ(Known(), (Seqs{3, 2, 2}));
+  EXPECT_TRUE(h_.writer->HoldsNews());
+  h_.Step(ReleaseNews{});
+  EXPECT_EQ(Known(), (Seqs{3, 3, 3}));
+  EXPECT_FALSE(h_.writer->HoldsNews());
+}
+
+TEST_F(HeldNewsTest, AreNeverBelowWhatIsTrimmed) {
+  h_.Step(TrimThrough{Seq(3)});
+  h_.RunTimers(3);
+  EXPECT_EQ(h_.SentTo<Append>(0).committed, Seq(3));
+}
+
 TEST(WriterTest, LostNewsAreToldAgain) {
   WriterHarness h;
   h.Open();

@@ -51,6 +51,57 @@ TEST(RegionTest, AnAnsweredAccountIsInTheStoreAlready) {
   EXPECT_TRUE(world.RunUntil([&] { return answered; }, seconds(5)));
 }
 
+// Rounds are far apart, and one has just gone.
+class AnnouncingTest : public testing::Test {
+ protected:
+  static constexpr seconds kRound{5};
+  static WorldOptions Options() {
+    WorldOptions options;
+    options.region.announce_every = kRound;
+    return options;
+  }
+  AnnouncingTest() {
+    world_.RunFor(20 * kRound);
+    Send(alice_);
+    EXPECT_EQ(Inbox(world_, 1, alice_).size(), 1u) << "after a quiet time nothing waits";
+  }
+  void Send(Uin to) {
+    world_.Must(0, core::SendMessage{alice_, core::ClientMessageId(++sent_), to, false, "hello"});
+    world_.RunFor(seconds(1));
+  }
+  World world_{Options()};
+  const Uin alice_ = world_.MustCreate(0, AccountKind::kUser, "alice");
+  const Uin bob_ = world_.MustCreate(1, AccountKind::kUser, "bob");
+  uint64_t sent_ = 0;
+};
+
+TEST_F(AnnouncingTest, WhatOthersOnlyReplayWaitsForTheNextRound) {
+  Send(alice_);
+  EXPECT_EQ(Inbox(world_, 0, alice_).size(), 2u);
+  EXPECT_EQ(Inbox(world_, 1, alice_).size(), 1u);
+  world_.RunFor(kRound);
+  EXPECT_EQ(Inbox(world_, 1, alice_).size(), 2u);
+}
+
+TEST_F(AnnouncingTest, AnIntentForAnotherRegionDoesNotWait) {
+  Send(bob_);
+  EXPECT_EQ(Inbox(world_, 1, bob_).size(), 1u);
+}
+
+TEST_F(AnnouncingTest, WithoutTheFirstReplicaAnIntentGoesWithTheRound) {
+  world_.CrashReplica(0, 0);
+  Send(bob_);
+  world_.RunFor(2 * kRound);
+  EXPECT_EQ(Inbox(world_, 1, bob_).size(), 1u);
+}
+
+TEST_F(AnnouncingTest, ADriverThatEndsLeavesNothingUntold) {
+  Send(alice_);
+  world_.Tell(0, qq::ReleaseNews{});
+  world_.RunFor(seconds(1));
+  EXPECT_EQ(Inbox(world_, 1, alice_).size(), 2u);
+}
+
 TEST(RegionTest, AMessageCrossesRegionsAndIsNewsThere) {
   World world({});
   const Uin alice = world.MustCreate(0, AccountKind::kUser, "alice");

@@ -127,6 +127,12 @@ void QueueSim::OnWriterEffect(WriterProcess* writer, quorum_queue::WriterEffect 
   } else if (const auto* committed = std::get_if<quorum_queue::CommittedEffect>(&effect)) {
     Log("writer {} acknowledges through {}", writer->id, committed->committed);
     checker_.Acknowledged(writer->epoch, committed->committed, AllDisks());
+    if (!writer_options_.holds_news) return;
+    for (const bool to_all : {false, true}) {
+      scheduler_.At(
+          scheduler_.now() + std::chrono::milliseconds(random_.Below(20)),
+          [this, id = writer->id, to_all] { StepWriter(id, quorum_queue::ReleaseNews{to_all}); });
+    }
   } else {
     const auto& stopped = std::get<quorum_queue::StoppedEffect>(effect);
     if (stopped.by <= writer->epoch) checker_.Fail("progress: a writer stopped for an older one");
