@@ -32,7 +32,12 @@ constexpr double kMemtableBloomShare = 0.05;
 // Shard and table. Rows come sorted, so each is looked for from where the last of them was put.
 constexpr size_t kInsertHintBytes = 3;
 constexpr int kMemtablesMax = 3;
-constexpr int kBackgroundJobsMax = 2;
+// A flush and two compactions: small runs are merged while a merge of everything takes its time.
+constexpr int kBackgroundJobsMax = 3;
+// From so many on some are merged. A lookup asks the filter of each.
+constexpr int kSortedRuns = 8;
+// Of the oldest run's size. Then all are merged, and what was deleted gives its room back.
+constexpr unsigned kNewerRunsPercentMax = 100;
 
 rocksdb::Slice Slice(std::string_view bytes) {
   return {bytes.data(), bytes.size()};
@@ -104,10 +109,12 @@ rocksdb::Options DatabaseOptions(const std::string& dir, uint64_t memtable_bytes
   options.create_if_missing = true;
   options.paranoid_checks = true;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-  // zstd only from the level on where rows stay for long, beyond the first 3 GB: above it they are
-  // soon written again, and it was a third of what that costs.
-  options.compression_per_level = {rocksdb::kLZ4Compression, rocksdb::kLZ4Compression,
-                                   rocksdb::kLZ4Compression, rocksdb::kZSTD};
+  options.compression = rocksdb::kLZ4Compression;
+  // Tiered, not leveled: each flush has rows of all users, so it overlaps the whole next level,
+  // which would be written again for it (docs/performance.md, "By what is stored").
+  options.compaction_style = rocksdb::kCompactionStyleUniversal;
+  options.level0_file_num_compaction_trigger = kSortedRuns;
+  options.compaction_options_universal.max_size_amplification_percent = kNewerRunsPercentMax;
   options.write_buffer_size = memtable_bytes;
   options.memtable_prefix_bloom_size_ratio = kMemtableBloomShare;
   options.memtable_whole_key_filtering = true;
@@ -191,8 +198,8 @@ class RocksStoreOnDisk final : public RocksStore {
     return Property(rocksdb::DB::Properties::kEstimateNumKeys);
   }
 
-  uint64_t CompactionDebtBytes() const override {
-    return Property(rocksdb::DB::Properties::kEstimatePendingCompactionBytes);
+  uint64_t CompactionsRunning() const override {
+    return Property(rocksdb::DB::Properties::kNumRunningCompactions);
   }
 
  private:

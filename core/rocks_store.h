@@ -23,7 +23,7 @@ class RocksStore : public Store {
   // Opens or makes the database in `dir`. `memtable_bytes`: how much may be lost at a crash and
   // read again from the streams.
   static Result<std::unique_ptr<RocksStore>> Open(const std::string& dir,
-                                                  uint64_t memtable_bytes = 64 << 20,
+                                                  uint64_t memtable_bytes = 128 << 20,
                                                   DurableAt durable_at = DurableAt::kFlush);
   // As Write(layer.ToBatch()).
   virtual Status WriteLayer(const StoreLayer& layer) = 0;
@@ -33,8 +33,7 @@ class RocksStore : public Store {
   // flush. From any thread.
   virtual Status Checkpoint(const std::string& dir) = 0;
   virtual uint64_t RowsAbout() const = 0;
-  // What compactions have yet to rewrite, about. Writes are slowed down when it is 64 GiB.
-  virtual uint64_t CompactionDebtBytes() const = 0;
+  virtual uint64_t CompactionsRunning() const = 0;
 };
 
 }  // namespace homeport::core
