@@ -18,6 +18,7 @@ homeport_library(messaging
   messaging/evaluate_once.cc messaging/executed.cc
   messaging/intents.cc messaging/queries.cc messaging/sync.cc
   messaging/snapshot.cc messaging/contact.cc messaging/report.cc messaging/describe.cc messaging/takeovers.cc messaging/region_snapshot.cc
+  messaging/missed.cc
   messaging/takeover_attempt.cc messaging/tail.cc messaging/tail_entry.cc messaging/evaluate_tail.cc messaging/restate.cc messaging/reading_order.cc
   messaging/conflicts.cc
   SCHEMAS messaging/messaging.capnp

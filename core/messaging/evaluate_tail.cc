@@ -7,6 +7,8 @@
 #include "core/messaging/conflicts.h"
 #include "core/messaging/evaluator_impl.h"
 #include "core/messaging/executed.h"
+#include "core/messaging/group_places.h"
+#include "core/messaging/missed.h"
 #include "core/messaging/released_names.h"
 #include "core/messaging/tail_entry.h"
 
@@ -19,7 +21,9 @@ namespace {
 
 // The clocks of two regions are not further apart.
 constexpr int64_t kClocksApartMs = 60'000;
-constexpr uint64_t kMissedLookedAtMax = 1000;
+// A step of what a member has missed ends after so many messages, or when the entry is so large.
+constexpr uint64_t kMissedPerStepMax = 1000;
+constexpr uint64_t kMissedEntryBytesMax = 1 << 20;
 
 // What people see of an account; the rest says where it lives.
 bool ShowsTheSame(const AccountInfo& a, const AccountInfo& b) {
@@ -34,6 +38,20 @@ int64_t WrittenAtMs(const TailRow& row, const TailNews& news) {
   const bool is_record = TableOf(row.key) == Table::kRecord && !row.deleted;
   const auto record = is_record ? DecodeRecord(row.value) : std::nullopt;
   return record.has_value() ? record->changed_at_ms : news.written_at.count();
+}
+
+// The first place behind `after` that may have a message: places leap with each takeover. Only
+// those of the last one may be drafted and not stored yet.
+uint64_t NextPlace(DraftedView& view, ShardId shard, Uin group, uint64_t after) {
+  const auto takeover = static_cast<uint32_t>(TakeoverOfPlace(view.GroupSeqOf(group)));
+  if (after >= LastPlaceBefore(takeover)) return after + 1;
+  uint64_t next = LastPlaceBefore(takeover) + 1;
+  view.store().Scan(GroupMessageKey(shard, group, after + 1), GroupMessageKey(shard, group, next),
+                    [&](std::string_view key, std::string_view) {
+                      next = PlaceOfGroupMessageKey(key).group_seq;
+                      return false;
+                    });
+  return next;
 }
 
 }  // namespace
@@ -160,6 +178,9 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
       return LearnExecuted(owner, row);
     case Table::kDevice:
       return TakeDevice(owner, row, news);
+    case Table::kGroupMessage:
+      if (const auto missed = MissedOf(row)) SendMissed(owner, *missed, news);
+      return;
     case Table::kOwnedHandles: {
       const auto theirs = DecodeOwnedHandles(row.value).value_or(OwnedHandles());
       const OwnedHandle* const claimed = theirs.ClaimedAt(row.stamp);
@@ -209,7 +230,10 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
   if (!is_taken && !comes_again) AddConflict(owner, row, news);
   if (is_taken && was_refused) DropConflict(owner, row, news);
   if (is_taken && !stands && !row.deleted && TableOf(row.key) == Table::kMember) {
-    SendMissed(owner, UserOfMemberKey(row.key), DecodeMember(row.value).value_or(now_ms()));
+    const int64_t joined_at_ms = DecodeMember(row.value).value_or(now_ms());
+    const uint64_t before_him = LastPostedBefore(owner, joined_at_ms - kClocksApartMs);
+    SendMissed(owner, {UserOfMemberKey(row.key), joined_at_ms, before_him, view.GroupSeqOf(owner)},
+               news);
   }
   const Stamp as = LastChangeOf(row.key);
   // As free as it was; but a later row is noted though it changes nothing: one between the two may
@@ -318,30 +342,50 @@ Status Evaluator::Impl::TakeMember(Uin group, Uin user, bool joins) {
   return {};
 }
 
+std::optional<GroupMessage> Evaluator::Impl::FindPosted(Uin group, uint64_t group_seq) const {
+  const auto bytes = view.FindLive(GroupMessageKey(shard(), group, group_seq));
+  return bytes.has_value() ? DecodeGroupMessage(*bytes) : std::nullopt;
+}
+
+// Or an earlier place: what was taken back has the time of that.
+uint64_t Evaluator::Impl::LastPostedBefore(Uin group, int64_t at_ms) {
+  uint64_t low = view.CountersOf(group).floor.version.value();
+  uint64_t high = view.GroupSeqOf(group);
+  while (low < high) {
+    const uint64_t middle = high - (high - low) / 2;
+    const auto posted = FindPosted(group, NextPlace(view, shard(), group, middle - 1));
+    if (posted.has_value() && posted->at_ms < at_ms) {
+      low = middle;
+    } else {
+      high = middle - 1;
+    }
+  }
+  return low;
+}
+
 // The messages of a tail stand in the streams of their senders, and may have been read before the
-// group's own: who had joined when they were sent gets them now.
-void Evaluator::Impl::SendMissed(Uin group, Uin user, int64_t joined_at_ms) {
-  const uint64_t last = view.GroupSeqOf(group);
-  const uint64_t floor = std::max(view.CountersOf(group).floor.version.value(),
-                                  last - std::min(last, kMissedLookedAtMax));
-  std::vector<uint64_t> missed;
-  for (uint64_t group_seq = last; group_seq > floor; --group_seq) {
-    const auto bytes = view.FindLive(GroupMessageKey(shard(), group, group_seq));
-    const auto posted = bytes.has_value() ? DecodeGroupMessage(*bytes) : std::nullopt;
+// group's own: who had joined when they were sent gets them now. One step of it.
+void Evaluator::Impl::SendMissed(Uin group, Missed missed, const TailNews& news) {
+  missed.through = std::min(missed.through, view.GroupSeqOf(group));
+  for (uint64_t looked_at = 0; missed.after < missed.through; ++looked_at) {
+    const bool is_full = looked_at > 0 && draft->bytes() >= kMissedEntryBytesMax;
+    if (is_full || looked_at == kMissedPerStepMax) {
+      return SendNews(group, {news.takeover, news.written_at, {RowOf(shard(), group, missed)}, {}});
+    }
+    missed.after = NextPlace(view, shard(), group, missed.after);
+    if (missed.after > missed.through) return;
+    const auto posted = FindPosted(group, missed.after);
     if (!posted.has_value()) continue;
-    if (posted->at_ms < joined_at_ms - kClocksApartMs) break;
     const Message& message = posted->message;
     const bool is_news = posted->event.kind == GroupEventKind::kNone &&
-                         (message.sender != user || posted->to_sender);
-    if (is_news && message.sent_at_ms >= joined_at_ms) missed.push_back(group_seq);
-  }
-  for (auto group_seq = missed.rbegin(); group_seq != missed.rend(); ++group_seq) {
+                         (message.sender != missed.user || posted->to_sender);
+    if (!is_news || message.sent_at_ms < missed.joined_at_ms) continue;
     Intent fanout;
     fanout.kind = IntentKind::kFanout;
     fanout.group = group;
-    fanout.group_seq = *group_seq;
+    fanout.group_seq = missed.after;
     fanout.again = true;
-    SendTo(user, std::move(fanout));
+    SendTo(missed.user, std::move(fanout));
   }
 }
 

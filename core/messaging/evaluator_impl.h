@@ -22,6 +22,7 @@
 #include "core/messaging/evaluator.h"
 #include "core/messaging/handles.h"
 #include "core/messaging/keys.h"
+#include "core/messaging/missed.h"
 #include "core/messaging/records.h"
 #include "core/messaging/rows.h"
 
@@ -247,7 +248,9 @@ struct Evaluator::Impl {
   bool StandsAlready(Uin owner, const TailRow& row) const;
   Status TakeRow(Uin owner, const TailRow& row);
   Status TakeMember(Uin group, Uin user, bool joins);
-  void SendMissed(Uin group, Uin user, int64_t joined_at_ms);
+  std::optional<GroupMessage> FindPosted(Uin group, uint64_t group_seq) const;
+  uint64_t LastPostedBefore(Uin group, int64_t at_ms);
+  void SendMissed(Uin group, Missed missed, const TailNews& news);
   // What stands there, last changed at `last`, is what the dead region had changed.
   static bool IsUnchanged(const Stamp& last, const TailRow& row, const TailNews& news) {
     return last.epoch.takeover < news.takeover && last < row.stamp;

@@ -9,6 +9,7 @@
 #include "core/codec.h"
 #include "core/messaging/entry_bytes.h"
 #include "core/messaging/keys.h"
+#include "core/messaging/missed.h"
 #include "core/messaging/released_names.h"
 #include "core/messaging/row_codec.h"
 
@@ -126,6 +127,8 @@ class EntryReader {
       case IntentKind::kContact:
       case IntentKind::kReceipt:
       case IntentKind::kTail:  // of an heir that died while it read another's tail
+        // A next step comes about anew, and its places may be those of other messages by now.
+        if (intent.tail.rows.size() == 1 && MissedOf(intent.tail.rows[0]).has_value()) return {};
         for (const auto target : in.getTargets()) SendOn(ReadTarget(target), intent);
         return {};
       case IntentKind::kFanout:

@@ -74,5 +74,49 @@ TEST(LateTailTest, ARemovedDeviceLeavesALaterOneOfItsNumberAlone) {
   }
 }
 
+// They join in the tail of region 0; its heir accepts the messages.
+void ExpectLateMembersGetAll(size_t members, uint64_t messages, bool heir_dies = false) {
+  Succession scene;
+  World& world = scene.world;
+  const Uin group = scene.Do(0, core::NewUin{}).uin;
+  scene.Do(0, core::CreateGroup{group, "crew", scene.alice, "Crew"});
+  std::vector<Uin> late;
+  while (late.size() < members) {
+    late.push_back(world.MustCreate(2, AccountKind::kUser, "late" + std::to_string(late.size())));
+  }
+  const auto post = [&](uint64_t n) {
+    return core::SendMessage{scene.alice, core::ClientMessageId(n), group, true, "hello"};
+  };
+  scene.Do(0, post(messages + 1));  // long before they join
+  world.RunFor(seconds(70));
+  scene.CutOff(0);
+  for (const Uin user : late) world.Do(0, core::JoinGroup{group, user}, [](const auto&) {});
+  world.RunFor(seconds(1));
+  scene.TakeOver(0);
+  for (uint64_t n = 1; n <= messages; ++n) world.Do(1, post(n), [](const auto&) {});
+  world.RunFor(seconds(5));
+  if (heir_dies) scene.TakeOver(1);
+  scene.GiveOut(0);
+  scene.Rest();
+  EXPECT_EQ(world.stops(), std::vector<std::string>());
+  for (const Uin user : {late.front(), late.back()}) {
+    auto inbox = Inbox(world, 2, user);
+    std::erase_if(inbox, [](const auto& one) { return one.body.empty(); });
+    EXPECT_EQ(inbox.size(), messages);
+  }
+}
+
+TEST(LateTailTest, WhoHadJoinedGetsAllThatWasSentSince) {
+  ExpectLateMembersGetAll(1, 2100);
+}
+
+TEST(LateTailTest, WhoHadJoinedGetsWhatAnEarlierHeirAccepted) {
+  ExpectLateMembersGetAll(1, 10, true);
+}
+
+TEST(LateTailTest, WhatManyHaveMissedNeedNotFitIntoOneEntry) {
+  ExpectLateMembersGetAll(70, 1000);
+}
+
 }  // namespace
 }  // namespace homeport::replicator

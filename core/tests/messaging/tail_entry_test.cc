@@ -5,6 +5,7 @@
 #include "core/memory_store.h"
 #include "core/messaging/draft.h"
 #include "core/messaging/keys.h"
+#include "core/messaging/missed.h"
 #include "core/messaging/rows.h"
 
 namespace homeport::core {
@@ -121,6 +122,20 @@ TEST(TailEntryTest, AnHeirHasReadAtLeastUpToTheCut) {
     ASSERT_TRUE(store.Write(batch).ok());
     EXPECT_EQ(ReconciledThrough(store, takeovers, kStream), through);
   }
+}
+
+TEST(TailEntryTest, TheNextStepOfWhatAMemberMissedIsPassedOver) {
+  const Missed missed{kAlice, 900, 1000, 2100};
+  TailRow row = RowOf(kShard, kBob, missed);
+  EXPECT_EQ(MissedOf(row), missed);
+  Intent step;
+  step.kind = IntentKind::kTail;
+  step.tail.rows = {row};
+  Draft draft(kNow);
+  draft.AddIntent(step, {kToBob});
+  EXPECT_TRUE(Read(draft).intents.empty());
+  row.value.pop_back();
+  EXPECT_EQ(MissedOf(row), std::nullopt);
 }
 
 }  // namespace
