@@ -19,6 +19,7 @@ homeport_library(messaging
   messaging/intents.cc messaging/queries.cc messaging/sync.cc
   messaging/snapshot.cc messaging/contact.cc messaging/report.cc messaging/describe.cc messaging/takeovers.cc messaging/region_snapshot.cc
   messaging/missed.cc
+  messaging/gap_members.cc
   messaging/takeover_attempt.cc messaging/tail.cc messaging/tail_entry.cc messaging/evaluate_tail.cc messaging/restate.cc messaging/reading_order.cc
   messaging/conflicts.cc
   SCHEMAS messaging/messaging.capnp
@@ -52,5 +53,6 @@ homeport_test(messaging_test
   tests/messaging/drafted_view_test.cc tests/messaging/contact_test.cc
   tests/messaging/describe_test.cc tests/messaging/takeovers_test.cc tests/messaging/region_snapshot_test.cc
   tests/messaging/takeover_attempt_test.cc tests/messaging/tail_entry_test.cc
+  tests/messaging/gap_members_test.cc
   tests/messaging/conflicts_test.cc tests/messaging/world.cc
   LINK homeport_messaging)

@@ -91,6 +91,7 @@ struct Region::Impl {
   void KeepForAway(Instant now, Outbox* out);
   void TellAway(const std::vector<core::AwayRegion>& before, Outbox* out);
   std::optional<Trimmer::Unconsumed> FirstUnconsumed() const;
+  void HoldTails(Instant now, Outbox* out);
   std::vector<TailStatus> Tails() const;
   bool AllReady() const;
   bool TooMuchPending() const;
@@ -283,6 +284,7 @@ void Region::Impl::On(Instant now, EndOfTurn& event, Outbox* out) {
   participant->Advance(now, out);
   if (out->why_stop().has_value()) return;  // whoever is dead appends nothing more
   Announce(now, out);
+  if (takeovers.count() > 0) HoldTails(now, out);
   for (auto& shard : shards) {
     shard->EndOfTurn(now, event.wall, out);
     HandOver(out);
@@ -397,6 +399,18 @@ void Region::Impl::TellAway(const std::vector<core::AwayRegion>& before, Outbox*
   for (const core::AwayRegion& one : before) {
     if (!missing_from(trimmer.away(), one)) continue;
     out->Tell("region_back", fmt::format("region={} stream={}", one.region, one.stream));
+  }
+}
+
+// A message stands in its sender's stream, and its group's members in any other of that region.
+void Region::Impl::HoldTails(Instant now, Outbox* out) {
+  for (auto& shard : shards) shard->SettleTails(now, out);
+  for (const core::Takeover& takeover : takeovers.all()) {
+    for (const Incarnation dead : takeover.dead) {
+      const bool held =
+          std::ranges::any_of(shards, [&](const auto& shard) { return shard->HoldsTailsOf(dead); });
+      for (auto& shard : shards) shard->HoldTailOf(dead, held);
+    }
   }
 }
 

@@ -328,6 +328,38 @@ void ShardPrimary::ReadTails(Instant now, Outbox* out) {
   }
 }
 
+void ShardPrimary::SettleTails(Instant now, Outbox* out) {
+  const auto lives_elsewhere = [&](StreamId one) {
+    return one.incarnation() != options_.self && !acts_by_.IsDead(one.incarnation());
+  };
+  for (auto& [stream, tail] : tails_) {
+    if (tail.is_settling() && ready() && HasConsumedTails()) {
+      const bool is_alone = std::ranges::none_of(options_.streams, lives_elsewhere);
+      tail.Settled(now, is_alone ? Seq(0) : applier_.applied());
+    }
+    tail.Spread(now, trim_, out);
+  }
+}
+
+// Of the news that are for this shard, as those of rows are.
+bool ShardPrimary::HasConsumedTails() const {
+  if (std::ranges::any_of(in_flight_, &InFlight::has_tail)) return false;
+  std::map<StreamId, Seq> unconsumed;
+  AddUnconsumed(&unconsumed);
+  const auto own = unconsumed.find(stream());
+  return own == unconsumed.end() || own->second > last_tail_;
+}
+
+bool ShardPrimary::HoldsTailsOf(Incarnation dead) const {
+  const auto tail = tails_.find({dead, options_.shard});
+  return tail == tails_.end() || tail->second.holds_others();
+}
+
+void ShardPrimary::HoldTailOf(Incarnation dead, bool held) {
+  const auto tail = tails_.find({dead, options_.shard});
+  if (tail != tails_.end()) tail->second.Hold(held);
+}
+
 void ShardPrimary::TailAnswer(Instant now, StreamId stream, uint8_t replica, qq::ReadAnswer answer,
                               Outbox* out) {
   const auto tail = tails_.find(stream);
@@ -348,17 +380,17 @@ bool ShardPrimary::ReconcileTails(uint64_t bytes_max, Outbox* out) {
   for (auto& [stream, tail] : tails_) {
     while (!tail.empty() && evaluator_->draft_bytes() < bytes_max &&
            read_bytes < kTailBytesPerEntry) {
-      read_bytes += core::EntryBytes(tail.payload());
-      const core::Status read = evaluator_->Reconcile(stream, tail.seq(), tail.payload());
+      const TailReader::Next next = tail.Take();
+      read_bytes += next.read_bytes;
+      const core::Status read = evaluator_->Reconcile(stream, next.through, next.payload);
       if (!read.ok()) {
         out->Warn("tail_unreadable",
-                  fmt::format("stream={} seq={} why={}", stream, tail.seq(), read.message()));
+                  fmt::format("stream={} seq={} why={}", stream, next.through, read.message()));
         tail.End();
         break;
       }
       ++out->stats().tail_entries;
       has_tail = true;
-      tail.Pop();
     }
   }
   return has_tail;

@@ -97,6 +97,10 @@ class ShardPrimary {
   void TailAnswer(Instant now, StreamId stream, uint8_t replica, quorum_queue::ReadAnswer answer,
                   Outbox* out);
   void SetTailReplicas(Instant now, StreamId stream, const RegionReplicas& replicas, Outbox* out);
+  // Both before the end of a turn (docs/return.md, "Members first"). A tail that was read ahead
+  // goes on in order once that is consumed everywhere, unless it is held.
+  void SettleTails(Instant now, Outbox* out);
+  void HoldTailOf(Incarnation dead, bool held);
   // Evaluates what waits and sends it.
   void EndOfTurn(Instant now, core::WallMs wall, Outbox* out);
   void Tick(Instant now, Outbox* out);
@@ -136,6 +140,8 @@ class ShardPrimary {
   // region has carried out all that followed from it. `unconsumed`: the first entry of its own
   // stream with an intent that this region has not consumed; nullopt: there is none.
   std::vector<TailStatus> Tails(std::optional<Seq> unconsumed) const;
+  // Its groups may still lack members that this region's messages must find.
+  bool HoldsTailsOf(Incarnation dead) const;
   ShardStatus Status() const;
   StreamLag Lag() const;
 
@@ -181,6 +187,7 @@ class ShardPrimary {
     return std::any_of(tails_.begin(), tails_.end(),
                        [](const auto& tail) { return !tail.second.empty(); });
   }
+  bool HasConsumedTails() const;
   bool HasRoom() const;
   bool HasNewTakeovers() const {
     return evaluator_ != nullptr && options_.takeovers != nullptr &&

@@ -1,21 +1,26 @@
 // TailReader: reads what a dead region's stream holds beyond the cut of its takeover, entry by
 // entry, for the heir's shard.
 //
-//   Idle --(ReadFrom)--> Reading --(an entry of a version that cannot be read)--> Ended
+//   Idle --(ReadFrom)--> InOrder --(an entry of a version that cannot be read)--> Ended
+//   InOrder --(a gap)--> Ahead --(the mark, or none for long)--> Settling --(Settled)--> Spreading
+//   Spreading --(the other regions have that, or not for long)--> InOrder
 //
 // Invariants:
-//  (1) each entry is at the front once, in order
+//  (1) in order, each entry is taken once
 //  (2) what is gone everywhere is passed over, told, once all before it was taken
+//  (3) ahead, `through` stays before the gap: whoever begins there anew reads ahead again
 //
 // Pure; part of ShardPrimary; not thread safe. docs/return.md.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "core/messaging/gap_members.h"
 #include "replicator/background_reader.h"
 
 namespace homeport::replicator {
@@ -30,9 +35,14 @@ class TailReader {
   void ReadFrom(Instant now, Seq from, Outbox* out);  // once
   // At the end of a turn: behind entries that are gone it goes on once those before are taken.
   void GoOn(Instant now, Outbox* out);
-  void Answer(Instant now, uint8_t replica, quorum_queue::ReadAnswer answer, Outbox* out) {
-    reader_.Answer(now, replica, std::move(answer), out);
-  }
+  void Answer(Instant now, uint8_t replica, quorum_queue::ReadAnswer answer, Outbox* out);
+  // All that was taken ahead is consumed, by the heir's own stream up to `own`.
+  // REQUIRES: is_settling().
+  void Settled(Instant now, Seq own);
+  // In each turn: all other regions have applied and consumed the heir's own stream up to `own`.
+  void Spread(Instant now, Seq own, Outbox* out);
+  // While it is held it gives nothing in order.
+  void Hold(bool held) { held_ = held; }
   void ReadNotSent(Instant now, const quorum_queue::ReadNotSent& event, Outbox* out) {
     reader_.ReadNotSent(now, event, out);
   }
@@ -43,24 +53,42 @@ class TailReader {
 
   // ---- the next entry, to be taken by the shard
 
-  bool empty() const { return reader_.waiting().empty(); }
-  Seq seq() const { return reader_.waiting().seq(); }
-  std::string_view payload() const { return reader_.waiting().payload(); }
-  void Pop() { reader_.Pop(); }
+  struct Next {
+    Seq through;  // the stream is reconciled up to here with it
+    std::string payload;
+    uint64_t read_bytes = 0;
+  };
+  bool empty() const;
+  Next Take();  // REQUIRES: !empty()
   // Nothing more of it can be used.
   void End();
 
   // ---- state
 
-  bool idle() const { return reader_.idle() && !ended_; }
-  std::optional<Instant> NextDeadline() const { return reader_.NextDeadline(); }
+  bool idle() const { return reader_.idle() && phase_ != Phase::kEnded; }
+  bool is_settling() const { return phase_ == Phase::kSettling; }
+  // It has a gap whose members are not taken yet, or may have: its region's other tails wait.
+  bool holds_others() const;
+  std::optional<Instant> NextDeadline() const;
   // The last entry that its replicas say is committed; 0: none has answered.
   Seq committed() const { return reader_.committed(); }
 
  private:
+  enum class Phase : uint8_t { kInOrder, kAhead, kSettling, kSpreading, kEnded };
+
   const StreamId stream_;
   BackgroundReader reader_;
-  bool ended_ = false;
+  Phase phase_ = Phase::kInOrder;
+  bool held_ = false;
+  Seq next_;     // to be taken in order
+  Seq trimmed_;  // the highest that a replica has told
+  std::optional<Instant> answered_at_;
+  // Since the last gap.
+  Seq behind_gap_;
+  core::GapMembers members_{stream_};
+  Instant quiet_since_{};  // replicas answer, and have nothing new
+  Seq settled_by_;
+  Instant spreads_until_{};
 };
 
 }  // namespace homeport::replicator

@@ -6,6 +6,7 @@
 
 #include "core/config.h"
 #include "core/messaging/draft.h"
+#include "core/messaging/gap_members.h"
 #include "core/messaging/keys.h"
 #include "core/messaging/queries.h"
 #include "core/messaging/released_names.h"
@@ -22,6 +23,7 @@ class Restater {
            WallMs now, const AppendEntry& append)
       : store_(store),
         shards_(shards),
+        stream_(stream),
         shard_(stream.shard()),
         death_(death),
         append_(append),
@@ -35,6 +37,8 @@ class Restater {
     SayTable(Table::kAccount);
     SayMembers(Members::kLeft);
     SayMembers(Members::kJoined);
+    EndEntry();
+    if (status_.ok()) status_ = append_(EncodeMembersMark(stream_, draft_.now()));
     for (const Table table : {Table::kDevice, Table::kContact, Table::kConversation, Table::kRecord,
                               Table::kExecuted, Table::kTaken, Table::kOwnedHandles}) {
       SayTable(table);
@@ -212,6 +216,7 @@ class Restater {
 
   const StoreView& store_;
   const uint16_t shards_;
+  const StreamId stream_;
   const ShardId shard_;
   const Takeover& death_;
   const AppendEntry& append_;

@@ -60,16 +60,39 @@ TEST_F(TailReaderTest, PassesOverWhatIsGoneOnceAllBeforeItIsTakenAndWarns) {
   for (int replica = 0; replica < 3; ++replica) Answer(qq::ReadOutcome::kTrimmed, 4, 9);
   GoOn();
   ASSERT_FALSE(tail_.empty());
-  EXPECT_EQ(tail_.seq(), Seq(3));
   EXPECT_TRUE(notes_.empty());
-  tail_.Pop();
+  EXPECT_EQ(tail_.Take().through, Seq(3));
   GoOn();
   EXPECT_EQ(read_.from, Seq(10));
   ASSERT_EQ(notes_.size(), 1u);
   EXPECT_EQ(notes_[0].kind, "tail_trimmed");
   EXPECT_TRUE(notes_[0].is_trouble);
   Answer(qq::ReadOutcome::kData, 10, 9, qq::MakeRun(10, 7, uint64_t{1}));
-  EXPECT_EQ(tail_.seq(), Seq(10));
+  EXPECT_EQ(tail_.Take().through, Seq(3)) << "ahead, which ends at what is no entry";
+  tail_.Settled(now_, Seq(50));
+  Run([&](Outbox* out) { tail_.Spread(now_, Seq(49), out); });
+  EXPECT_TRUE(tail_.holds_others());
+  Run([&](Outbox* out) { tail_.Spread(now_, Seq(50), out); });
+  EXPECT_FALSE(tail_.holds_others());
+  Answer(qq::ReadOutcome::kData, 10, 9, qq::MakeRun(10, 7, uint64_t{1}));
+  EXPECT_EQ(tail_.Take().through, Seq(10));
+}
+
+TEST_F(TailReaderTest, AwaitsTheMarkOnlyWhileReplicasAnswer) {
+  for (int replica = 0; replica < 3; ++replica) {
+    EXPECT_TRUE(tail_.holds_others());
+    Answer(qq::ReadOutcome::kTrimmed, 3, 9);
+  }
+  GoOn();
+  now_ += std::chrono::hours(1);
+  for (int second = 0; second <= 600; ++second, now_ += std::chrono::seconds(1)) {
+    ASSERT_FALSE(tail_.is_settling()) << second;
+    Answer(qq::ReadOutcome::kIdle, 10, 9);
+  }
+  ASSERT_TRUE(tail_.is_settling());
+  tail_.Settled(now_, Seq(50));
+  Run([&](Outbox* out) { tail_.Spread(now_ + std::chrono::minutes(1), Seq(0), out); });
+  EXPECT_FALSE(tail_.holds_others()) << "nor does it await other regions for ever";
 }
 
 }  // namespace

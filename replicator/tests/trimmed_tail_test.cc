@@ -13,8 +13,9 @@ namespace {
 
 constexpr size_t kHeir = 2;
 
-WorldOptions Trimming(uint64_t seed) {
+WorldOptions Trimming(uint64_t seed, uint16_t regions = 3) {
   WorldOptions options;
+  options.regions = regions;
   options.seed = seed;
   options.region.flush_every = milliseconds(500);
   options.region.retention_time = seconds(5);
@@ -27,8 +28,8 @@ WorldOptions Trimming(uint64_t seed) {
 // The `dead` see one another, and nobody else.
 class LongCut {
  public:
-  explicit LongCut(std::vector<size_t> dead, uint64_t seed = 1)
-      : world(Trimming(seed)), dead_(std::move(dead)), failovers_(&world) {}
+  explicit LongCut(std::vector<size_t> dead, uint64_t seed = 1, uint16_t regions = 3)
+      : world(Trimming(seed, regions)), dead_(std::move(dead)), failovers_(&world) {}
 
   void CutOff() {
     ASSERT_TRUE(world.RunToRest(seconds(60)));
@@ -49,6 +50,13 @@ class LongCut {
     for (const size_t region : dead_) world.Kill(region);
     ASSERT_TRUE(failovers_.Begin(dead_, kHeir));
     const auto is_known = [&] { return world.region(kHeir).Status().takeover.known == 1; };
+    ASSERT_TRUE(world.RunUntil(is_known, seconds(60)));
+  }
+  void HeirDies() {
+    world.Kill(kHeir);
+    heir_ = kHeir + 1;
+    ASSERT_TRUE(failovers_.Begin({kHeir}, heir_));
+    const auto is_known = [&] { return world.region(heir_).Status().takeover.known == 2; };
     ASSERT_TRUE(world.RunUntil(is_known, seconds(60)));
   }
   void ComeBack(core::Duration apart = {}) {
@@ -75,13 +83,32 @@ class LongCut {
     for (const Uin user : others) Do(0, core::JoinGroup{group, user});
     return group;
   }
+  // In region 0, and in the group's shard or in another one.
+  Uin NewMember(Uin group, bool in_its_shard) {
+    for (int n = 0;; ++n) {
+      const Uin user = world.MustCreate(0, AccountKind::kUser, "user" + std::to_string(n));
+      const auto shard = [&](Uin uin) { return core::ShardOf(uin, world.shards()); };
+      if ((shard(user) == shard(group)) != in_its_shard) continue;
+      Do(0, core::JoinGroup{group, user});
+      return user;
+    }
+  }
+  void EndGap() {
+    WorkOn();
+    world.SetCut(0, 1, true);
+    world.RunFor(seconds(2));
+  }
+  void Post(Uin from, Uin group, const std::string& body) {
+    Do(0, core::SendMessage{from, core::ClientMessageId(++posted_), group, true, body});
+    world.RunFor(seconds(2));
+  }
   bool IsMember(Uin group, Uin user) const {
     const ShardId shard = core::ShardOf(group, world.shards());
     return core::ReadLive(rows(), core::MemberKey(shard, group, user)).has_value();
   }
   size_t Received(Uin user, const std::string& body) {
     size_t copies = 0;
-    for (const auto& message : Inbox(world, kHeir, user)) copies += message.body == body ? 1u : 0u;
+    for (const auto& message : Inbox(world, heir_, user)) copies += message.body == body ? 1u : 0u;
     return copies;
   }
   std::string Record(const std::string& key) {
@@ -92,21 +119,24 @@ class LongCut {
     std::optional<core::ConflictPlace> next;
     return core::ListConflicts(rows(), world.shards(), {}, &next);
   }
-  const core::StoreView& rows() const { return world.rows(kHeir); }
+  const core::StoreView& rows() const { return world.rows(heir_); }
+  void SetCut(bool cut) {
+    for (const size_t region : dead_) {
+      for (size_t other = dead_.size(); other < world.regions(); ++other) {
+        world.SetCut(region, other, cut);
+      }
+    }
+  }
 
   World world;
   const Uin alice = world.MustCreate(0, AccountKind::kUser, "alice");
   const Uin bob = world.MustCreate(kHeir, AccountKind::kUser, "bob");
 
  private:
-  void SetCut(bool cut) {
-    for (const size_t region : dead_) {
-      for (size_t other = dead_.size(); other <= kHeir; ++other) world.SetCut(region, other, cut);
-    }
-  }
-
   const std::vector<size_t> dead_;
   Failovers failovers_;
+  size_t heir_ = kHeir;
+  uint64_t posted_ = 0;
 };
 
 TEST(TrimmedTailTest, ARegionThatIsCutOffAloneTrimsNothingOfIt) {
@@ -304,20 +334,85 @@ TEST(TrimmedTailTest, WhoLeftAFullGroupMakesRoomForWhoJoined) {
   for (const Uin user : {scene.bob, joins}) EXPECT_EQ(scene.Received(user, "welcome"), 1u);
 }
 
-// A limit that docs/return.md tells.
-TEST(TrimmedTailTest, WhoWasRemovedInTheGapStillGetsWhatWasSentBehindIt) {
+// Bob is removed in the gap; behind it another member sends "behind". Then region 0 is dead.
+void RemoveBobThenPost(LongCut* scene, bool from_its_shard) {
+  const Uin group = scene->GroupOfAlice({scene->bob});
+  const Uin sender = scene->NewMember(group, from_its_shard);
+  scene->CutOff();
+  scene->Do(0, core::RemoveMember{group, scene->alice, scene->bob});
+  scene->EndGap();
+  scene->Post(sender, group, "behind");
+  scene->TakeOver();
+}
+
+void ExpectOnlyAliceHasIt(LongCut* scene) {
+  EXPECT_EQ(scene->Received(scene->alice, "behind"), 1u);
+  EXPECT_EQ(scene->Received(scene->bob, "behind"), 0u);
+  EXPECT_TRUE(scene->Conflicts().empty());
+}
+
+void StartOnlyReplicas(LongCut* scene) {
+  scene->SetCut(false);
+  for (size_t n = 0; n < scene->world.replicas(); ++n) scene->world.StartReplica(0, n);
+}
+
+TEST(TrimmedTailTest, WhoWasRemovedInTheGapGetsNothingThatWasSentBehindIt) {
+  for (const bool from_its_shard : {true, false}) {
+    LongCut scene({0, 1});
+    RemoveBobThenPost(&scene, from_its_shard);
+    StartOnlyReplicas(&scene);
+    scene.world.RunFor(seconds(20));
+    scene.ComeBack();
+    ExpectOnlyAliceHasIt(&scene);
+  }
+}
+
+TEST(TrimmedTailTest, MembersComeFirstThoughTheHeirCrashesOrDies) {
+  RunSeeds(8, [](uint64_t seed) {
+    LongCut scene({0, 1}, seed, 4);
+    RemoveBobThenPost(&scene, seed % 4 < 2);
+    World& world = scene.world;
+    scene.SetCut(false);
+    world.GiveOutTail(0);
+    ASSERT_TRUE(
+        world.RunUntil([&] { return world.notes().contains("tail_trimmed"); }, seconds(60)));
+    world.RunFor(milliseconds(world.Random(seed % 3 == 0 ? 300 : 2500)));
+    if (seed % 2 == 0) {
+      world.RestartRegion(kHeir);
+    } else {
+      scene.HeirDies();
+    }
+    scene.ComeBack();
+    ExpectOnlyAliceHasIt(&scene);
+  });
+}
+
+TEST(TrimmedTailTest, WhatIsBehindTheGapIsReadThoughNothingIsEverRestated) {
   LongCut scene({0, 1});
-  const Uin group = scene.GroupOfAlice({scene.bob});
+  RemoveBobThenPost(&scene, false);
+  StartOnlyReplicas(&scene);
+  scene.world.RunFor(std::chrono::minutes(11));
+  EXPECT_TRUE(scene.world.notes().contains("tail_not_restated"));
+  EXPECT_EQ(scene.Received(scene.alice, "behind"), 1u);
+}
+
+TEST(TrimmedTailTest, AnOwnerWhoLeftInTheGapGetsNothingThatWasSentBehindIt) {
+  LongCut scene({0, 1});
+  const Uin group = scene.GroupOfAlice({});
+  const Uin sender = scene.NewMember(group, true);
   scene.CutOff();
-  scene.Do(0, core::RemoveMember{group, scene.alice, scene.bob});
-  scene.WorkOn();
-  scene.world.SetCut(0, 1, true);
-  scene.Do(0, core::SendMessage{scene.alice, core::ClientMessageId(1), group, true, "behind"});
-  scene.world.RunFor(seconds(2));
+  scene.Do(0, core::JoinGroup{group, scene.bob});
+  scene.Do(0, core::TransferGroup{group, scene.alice, scene.bob});
+  scene.Do(0, core::LeaveGroup{group, scene.alice});
+  scene.EndGap();
+  scene.Post(sender, group, "behind");
   scene.TakeOver();
-  scene.ComeBack(seconds(20));
-  EXPECT_FALSE(scene.IsMember(group, scene.bob));
+  StartOnlyReplicas(&scene);
+  scene.world.RunFor(seconds(20));
+  scene.ComeBack();
+  EXPECT_EQ(scene.Received(scene.alice, "behind"), 0u);
   EXPECT_EQ(scene.Received(scene.bob, "behind"), 1u);
+  EXPECT_TRUE(scene.Conflicts().empty());
 }
 
 TEST(TrimmedTailTest, EachMessageComesOnce) {
