@@ -489,15 +489,14 @@ void Evaluator::Impl::TakeDevice(Uin user, const TailRow& row, const TailNews& n
   const bool is_there = counters.Find(number) != nullptr;
   const std::optional<Taken> before = FindTaken(user, row.key);
   const Stamp last = LastChangeOf(row.key);
-  const bool follows_taken = before.has_value() && before->as == last && row.stamp > before->stamp;
-  if (!IsUnchanged(last, row, news) && !follows_taken) return;
+  const bool is_free = IsUnchanged(last, row, news) || (before.has_value() && before->as == last);
   if (row.deleted) {
+    if (!is_free) return;
     // Also one that is not here: an older copy may still come, from another dead region.
     std::erase_if(Count(user).devices, [&](const auto& one) { return one.number == number; });
-    const Stamp as{view.ResidenceOf(user).at.epoch, NextAccountVersion(user)};
-    Delete(row.key, as);
-    return NoteTaken(user, row.key, {news.takeover, row.stamp, as});
+    return Delete(row.key, {view.ResidenceOf(user).at.epoch, NextAccountVersion(user)});
   }
+  if (!is_free) return;  // it was removed since
   const auto device = DecodeDevice(row.value);
   if (is_there || !device.has_value() || counters.devices.size() >= kDevicesMax) return;
   for (const DevicePosition& one : counters.devices) {

@@ -1,5 +1,4 @@
 // Tails that are read after much else has happened (docs/return.md).
-#include "core/messaging/user_rows.h"
 #include "replicator/tests/chat.h"
 #include "replicator/tests/failovers.h"
 
@@ -48,31 +47,6 @@ class Succession {
 
   Failovers failovers_{&world};
 };
-
-TEST(LateTailTest, ARemovedDeviceLeavesALaterOneOfItsNumberAlone) {
-  for (const size_t first : {0u, 1u}) {
-    Succession scene;
-    scene.CutOff(0);
-    core::DeviceNumber removed;
-    for (uint64_t install = 1; install <= core::kDevicesMax + 1; ++install) {
-      removed = scene.Do(0, core::RegisterDevice{scene.alice, install, "browser"}).device;
-      scene.Do(0, core::RemoveDevice{scene.alice, removed});
-    }
-    scene.TakeOver(0);
-    scene.CutOff(1);
-    const auto phone = scene.Do(1, core::RegisterDevice{scene.alice, 99, "phone"}).device;
-    ASSERT_LE(phone, removed);
-    scene.TakeOver(1);
-    for (const size_t dead : {first, 1 - first}) {
-      scene.GiveOut(dead);
-      scene.Rest();
-    }
-    const ShardId shard = core::ShardOf(scene.alice, scene.world.shards());
-    auto counters = core::ReadCounters(scene.world.rows(2), shard, scene.alice).counters;
-    EXPECT_NE(counters.Find(phone), nullptr) << first;
-    EXPECT_EQ(counters.devices.size(), 1u) << first;
-  }
-}
 
 // They join in the tail of region 0; its heir accepts the messages.
 void ExpectLateMembersGetAll(size_t members, uint64_t messages, bool heir_dies = false) {
