@@ -24,7 +24,7 @@ Result<bool> IsSettled(const ClusterConfig& config) {
     ASSIGN_OR_RETURN(const HttpAnswer page, HttpGet(region.http, "/metrics", 10 * kLookEvery));
     std::istringstream lines(page.body);
     for (std::string line; std::getline(lines, line);) {
-      const bool is_work = line.starts_with("homeport_region_compactions_running") ||
+      const bool is_work = line.starts_with("homeport_region_compaction_debt_bytes") ||
                            line.starts_with("homeport_region_lag_entries");
       if (is_work && !line.ends_with(" 0")) return false;
     }

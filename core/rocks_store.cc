@@ -32,12 +32,10 @@ constexpr double kMemtableBloomShare = 0.05;
 // Shard and table. Rows come sorted, so each is looked for from where the last of them was put.
 constexpr size_t kInsertHintBytes = 3;
 constexpr int kMemtablesMax = 3;
-// A flush and two compactions: small runs are merged while a merge of everything takes its time.
-constexpr int kBackgroundJobsMax = 3;
-// From so many on some are merged. A lookup asks the filter of each.
-constexpr int kSortedRuns = 8;
-// Of the oldest run's size. Then all are merged, and what was deleted gives its room back.
-constexpr unsigned kNewerRunsPercentMax = 100;
+constexpr int kBackgroundJobsMax = 2;
+// Each flush has rows of all users, so all of level 1 is written again for any number of them. More
+// would cost lookups, which ask the filter of each.
+constexpr int kFlushesPerCompaction = 8;
 
 rocksdb::Slice Slice(std::string_view bytes) {
   return {bytes.data(), bytes.size()};
@@ -109,12 +107,10 @@ rocksdb::Options DatabaseOptions(const std::string& dir, uint64_t memtable_bytes
   options.create_if_missing = true;
   options.paranoid_checks = true;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-  options.compression = rocksdb::kLZ4Compression;
-  // Tiered, not leveled: each flush has rows of all users, so it overlaps the whole next level,
-  // which would be written again for it (docs/performance.md, "By what is stored").
-  options.compaction_style = rocksdb::kCompactionStyleUniversal;
-  options.level0_file_num_compaction_trigger = kSortedRuns;
-  options.compaction_options_universal.max_size_amplification_percent = kNewerRunsPercentMax;
+  // zstd only from the level on where rows stay for long, beyond the first 3 GB: above it they are
+  // soon written again, and it was a third of what that costs.
+  options.compression_per_level = {rocksdb::kLZ4Compression, rocksdb::kLZ4Compression,
+                                   rocksdb::kLZ4Compression, rocksdb::kZSTD};
   options.write_buffer_size = memtable_bytes;
   options.memtable_prefix_bloom_size_ratio = kMemtableBloomShare;
   options.memtable_whole_key_filtering = true;
@@ -122,6 +118,7 @@ rocksdb::Options DatabaseOptions(const std::string& dir, uint64_t memtable_bytes
   options.memtable_insert_with_hint_prefix_extractor.reset(
       rocksdb::NewCappedPrefixTransform(kInsertHintBytes));
   options.max_write_buffer_number = kMemtablesMax;
+  options.level0_file_num_compaction_trigger = kFlushesPerCompaction;
   options.max_background_jobs = kBackgroundJobsMax;
   options.info_log = std::make_shared<WarningLog>(dir);
   // Only a log's torn end may be cut: what is damaged before it was told to someone.
@@ -198,8 +195,8 @@ class RocksStoreOnDisk final : public RocksStore {
     return Property(rocksdb::DB::Properties::kEstimateNumKeys);
   }
 
-  uint64_t CompactionsRunning() const override {
-    return Property(rocksdb::DB::Properties::kNumRunningCompactions);
+  uint64_t CompactionDebtBytes() const override {
+    return Property(rocksdb::DB::Properties::kEstimatePendingCompactionBytes);
   }
 
  private:

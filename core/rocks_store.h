@@ -33,7 +33,8 @@ class RocksStore : public Store {
   // flush. From any thread.
   virtual Status Checkpoint(const std::string& dir) = 0;
   virtual uint64_t RowsAbout() const = 0;
-  virtual uint64_t CompactionsRunning() const = 0;
+  // What compactions have yet to rewrite, about. Writes are slowed down when it is 64 GiB.
+  virtual uint64_t CompactionDebtBytes() const = 0;
 };
 
 }  // namespace homeport::core

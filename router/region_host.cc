@@ -700,7 +700,7 @@ void RegionHostImpl::Publish(Instant now) {
   figures.queue_sends_dropped = queues_.sends_dropped();
   figures.queue_malformed = queues_.malformed();
   figures.relay_bytes = directory_.relay->bytes();
-  figures.compactions_running = directory_.store->CompactionsRunning();
+  figures.compaction_debt_bytes = directory_.store->CompactionDebtBytes();
   if (const auto free = core::DiskFreeBytes(directory_.dir); free.ok()) {
     figures.disk_free_bytes = *free;
   }

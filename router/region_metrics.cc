@@ -262,8 +262,8 @@ void RegionMetrics::Update(const RegionFigures& figures) {
       static_cast<double>(figures.commands_waiting));
   Set("long_polls", "Clients that wait for news.", static_cast<double>(figures.long_polls));
   Set("relay_log_bytes", "Size of the relay log.", static_cast<double>(figures.relay_bytes));
-  Set("compactions_running", "Compactions of the store that are under way.",
-      static_cast<double>(figures.compactions_running));
+  Set("compaction_debt_bytes", "What compactions of the store have yet to rewrite, about.",
+      static_cast<double>(figures.compaction_debt_bytes));
   Set("disk_free_bytes", "Free space where the region's directory lies.",
       static_cast<double>(figures.disk_free_bytes));
   UpdateShards(figures);

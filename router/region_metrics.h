@@ -43,7 +43,7 @@ struct RegionFigures {
   uint64_t connections_malformed = 0;
   uint64_t queue_sends_dropped = 0;
   uint64_t relay_bytes = 0;
-  uint64_t compactions_running = 0;
+  uint64_t compaction_debt_bytes = 0;
   uint64_t disk_free_bytes = 0;
 };
 

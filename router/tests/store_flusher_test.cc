@@ -20,7 +20,7 @@ class FullStore : public core::RocksStore {
   Status Flush() override { return full_; }
   Status Resume() override { return full_; }
   Status Checkpoint(const std::string&) override { return full_; }
-  uint64_t CompactionsRunning() const override { return 0; }
+  uint64_t CompactionDebtBytes() const override { return 0; }
   uint64_t RowsAbout() const override { return 0; }
   std::optional<std::string> Get(std::string_view) const override { return std::nullopt; }
   void Scan(std::string_view, std::string_view,
