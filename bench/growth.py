@@ -36,7 +36,7 @@ def main():
         stored = 0
         while stored < messages:
             spent, compacting = ticks(daemon), ticks(daemon, "rocksdb:low")
-            run = cluster.json("bench", "messages", "--seconds", SECONDS, "--inflight", 1024, "--senders", 256,
+            run = cluster.json("bench", "messages", "--seconds", SECONDS, "--inflight", 4096, "--senders", 256,
                                "--from", "sh", "--to", "sh")["runs"][0]
             share = (ticks(daemon, "rocksdb:low") - compacting) / (ticks(daemon) - spent)
             print(f"{stored:13,}  {run['messages_per_s']:10,.0f}  {share:10.0%}", flush=True)

@@ -231,9 +231,11 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
   if (is_taken && was_refused) DropConflict(owner, row, news);
   if (is_taken && !stands && !row.deleted && TableOf(row.key) == Table::kMember) {
     const int64_t joined_at_ms = DecodeMember(row.value).value_or(now_ms());
-    const uint64_t before_him = LastPostedBefore(owner, joined_at_ms - kClocksApartMs);
-    SendMissed(owner, {UserOfMemberKey(row.key), joined_at_ms, before_him, view.GroupSeqOf(owner)},
-               news);
+    const Uin user = UserOfMemberKey(row.key);
+    const auto left_at = view.FindLive(LeftAtKey(shard(), owner, user));
+    const uint64_t after = std::max(LastPostedBefore(owner, joined_at_ms - kClocksApartMs),
+                                    left_at.has_value() ? DecodeNumber(*left_at) : 0);
+    SendMissed(owner, {user, joined_at_ms, after, view.GroupSeqOf(owner)}, news);
   }
   const Stamp as = LastChangeOf(row.key);
   // As free as it was; but a later row is noted though it changes nothing: one between the two may
@@ -339,6 +341,7 @@ Status Evaluator::Impl::TakeMember(Uin group, Uin user, bool joins) {
   }
   PostEvent(group, user, {GroupEventKind::kLeft, {}, {}});
   RemoveFrom(group, user);
+  PutNext(LeftAtKey(shard(), group, user), group, EncodeNumber(view.GroupSeqOf(group)));
   return {};
 }
 

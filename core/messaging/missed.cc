@@ -24,4 +24,8 @@ std::optional<Missed> MissedOf(const TailRow& row) {
                 PlaceOfGroupMessageKey(row.key).group_seq, number(2)};
 }
 
+std::string LeftAtKey(ShardId shard, Uin group, Uin user) {
+  return TakenKey(shard, group, ConversationKey(shard, group, user));  // no group has such a row
+}
+
 }  // namespace homeport::core

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "core/ids.h"
 #include "core/messaging/tail.h"
@@ -22,5 +23,9 @@ struct Missed {
 TailRow RowOf(ShardId shard, Uin group, const Missed& missed);
 // nullopt: it is any other row.
 std::optional<Missed> MissedOf(const TailRow& row);
+
+// Of the row with the group's place, a number, when this member's leaving was taken from a tail: up
+// to there he has missed nothing.
+std::string LeftAtKey(ShardId shard, Uin group, Uin user);
 
 }  // namespace homeport::core

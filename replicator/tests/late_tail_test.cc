@@ -80,6 +80,30 @@ void ExpectLateMembersGetAll(size_t members, uint64_t messages, bool heir_dies =
   }
 }
 
+TEST(LateTailTest, WhoLeftAndJoinedAgainGetsNothingTwice) {
+  Succession scene;
+  const Uin group = scene.Do(0, core::NewUin{}).uin;
+  scene.Do(0, core::CreateGroup{group, "crew", scene.alice, "Crew"});
+  const Uin bob = scene.world.MustCreate(2, AccountKind::kUser, "bob");
+  scene.Do(0, core::JoinGroup{group, bob});
+  scene.CutOff(0);
+  for (uint64_t n = 1; n <= 2; ++n) {
+    scene.Do(0, core::LeaveGroup{group, bob});
+    scene.Do(0, core::JoinGroup{group, bob});
+  }
+  scene.Do(0, core::SendMessage{scene.alice, core::ClientMessageId(1), group, true, "tail"});
+  scene.TakeOver(0);
+  scene.Do(1, core::SendMessage{scene.alice, core::ClientMessageId(2), group, true, "heir"});
+  scene.Rest();
+  scene.GiveOut(0);
+  scene.Rest();
+  std::vector<std::string> bodies;
+  for (const auto& one : Inbox(scene.world, 2, bob)) {
+    if (!one.body.empty()) bodies.push_back(one.body);
+  }
+  EXPECT_EQ(bodies, (std::vector<std::string>{"heir", "tail"}));
+}
+
 TEST(LateTailTest, WhoHadJoinedGetsAllThatWasSentSince) {
   ExpectLateMembersGetAll(1, 2100);
 }
