@@ -62,8 +62,9 @@ class AnnouncingTest : public testing::Test {
   }
   AnnouncingTest() {
     world_.RunFor(20 * kRound);
-    Send(alice_);
-    EXPECT_EQ(Inbox(world_, 1, alice_).size(), 1u) << "after a quiet time nothing waits";
+    world_.Must(0, core::RegisterDevice{alice_, 1, "phone"});
+    world_.RunFor(seconds(1));
+    EXPECT_EQ(DigestDifference(world_), "") << "after a quiet time nothing waits";
   }
   void Send(Uin to) {
     world_.Must(0, core::SendMessage{alice_, core::ClientMessageId(++sent_), to, false, "hello"});
@@ -77,10 +78,10 @@ class AnnouncingTest : public testing::Test {
 
 TEST_F(AnnouncingTest, WhatOthersOnlyReplayWaitsForTheNextRound) {
   Send(alice_);
-  EXPECT_EQ(Inbox(world_, 0, alice_).size(), 2u);
-  EXPECT_EQ(Inbox(world_, 1, alice_).size(), 1u);
+  EXPECT_EQ(Inbox(world_, 0, alice_).size(), 1u);
+  EXPECT_EQ(Inbox(world_, 1, alice_).size(), 0u);
   world_.RunFor(kRound);
-  EXPECT_EQ(Inbox(world_, 1, alice_).size(), 2u);
+  EXPECT_EQ(Inbox(world_, 1, alice_).size(), 1u);
 }
 
 TEST_F(AnnouncingTest, AnIntentForAnotherRegionDoesNotWait) {
@@ -99,7 +100,7 @@ TEST_F(AnnouncingTest, ADriverThatEndsLeavesNothingUntold) {
   Send(alice_);
   world_.Tell(0, qq::ReleaseNews{});
   world_.RunFor(seconds(1));
-  EXPECT_EQ(Inbox(world_, 1, alice_).size(), 2u);
+  EXPECT_EQ(Inbox(world_, 1, alice_).size(), 1u);
 }
 
 TEST(RegionTest, AMessageCrossesRegionsAndIsNewsThere) {

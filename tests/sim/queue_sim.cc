@@ -152,7 +152,8 @@ QueueSim::QueueSim(const QueueSimOptions& options)
   w.straggler_bytes_max = options_.writer.straggler_bytes_max;
   w.resend_after = options_.writer.resend_after;
   w.resend_after_max = w.resend_after * 8;
-  w.holds_news = options_.seed % 4 == 3;
+  // Not with a planted bug, whose worlds are tuned to show it within a few hundred seeds.
+  w.holds_news = options_.bug == nullptr && options_.seed % 4 == 3;
   w.look_after = options_.writer.look_after;
   w.append_timeout = options_.groups.append_timeout;
   w.return_after = options_.groups.return_after;
