@@ -40,7 +40,6 @@ struct MessagesOptions {
   bool settle = false;
   bool notified = false;
   bool wan = false;
-  bool pin = false;
   std::string from;
   std::string to;
 };
@@ -254,14 +253,6 @@ int BenchMessages(const Globals& globals, const MessagesOptions& options) {
   auto measured = ClusterToMeasure(globals, options.wan, &temporary);
   if (!measured.ok()) return PrintError("bench messages", measured.status());
   const ClusterConfig config = std::move(measured).value();
-  if (options.pin) {
-    const Status pinned =
-        temporary != nullptr
-            ? PinRegions(config)
-            : Status::BadRequest(
-                  "--pin is for the temporary cluster: leave out --data and --config");
-    if (!pinned.ok()) return PrintError("bench messages", pinned);
-  }
   std::vector<MessagesRun> runs = RunsFor(config, options);
   for (MessagesRun& run : runs) {
     for (const std::string& region : {run.from, run.to}) {
@@ -436,8 +427,6 @@ void AddMessagesBench(CommandLine& line, CLI::App* noun) {
   messages->add_flag("--wan", options->wan,
                      "Of the temporary cluster: its regions, sh and hk, see one another through a "
                      "WAN box, 15 ms one way");
-  messages->add_flag("--pin", options->pin,
-                     "Of the temporary cluster: each region has half of the processors");
   messages->add_option("--from", options->from, "Home of the senders")->type_name("REGION");
   messages->add_option("--to", options->to, "Home of the receivers")->type_name("REGION");
 }

@@ -1,17 +1,12 @@
 #include "cli/bench_cluster.h"
 
 #include <fmt/format.h>
-#include <sched.h>
 
-#include <cerrno>
-#include <cstring>
-#include <filesystem>
 #include <sstream>
 #include <thread>
 
 #include "cli/http_get.h"
 #include "cli/output.h"
-#include "cli/up_state.h"
 
 namespace homeport::cli {
 namespace {
@@ -32,19 +27,6 @@ Result<bool> IsSettled(const ClusterConfig& config) {
   return true;
 }
 
-// Threads that it starts later inherit them.
-Status Pin(pid_t pid, const cpu_set_t& processors) {
-  std::error_code gone;
-  for (const auto& task :
-       std::filesystem::directory_iterator(fmt::format("/proc/{}/task", pid), gone)) {
-    const pid_t thread = std::stoi(task.path().filename());
-    if (::sched_setaffinity(thread, sizeof processors, &processors) != 0 && errno != ESRCH) {
-      return Status::Io(fmt::format("cannot pin process {}: {}", pid, std::strerror(errno)));
-    }
-  }
-  return gone ? Status::Unavailable("a process of the cluster has ended") : Status();
-}
-
 }  // namespace
 
 Result<ClusterConfig> ClusterToMeasure(const Globals& globals, bool wan,
@@ -58,27 +40,6 @@ Result<ClusterConfig> ClusterToMeasure(const Globals& globals, bool wan,
   up.processes = true;
   ASSIGN_OR_RETURN(*temporary, TemporaryCluster::Start(up));
   return (*temporary)->config();
-}
-
-Status PinRegions(const ClusterConfig& config) {
-  std::vector<cpu_set_t> shares(config.regions.size());
-  cpu_set_t own;
-  if (::sched_getaffinity(0, sizeof own, &own) != 0 || CPU_COUNT(&own) < std::ssize(shares)) {
-    return Status::BadRequest(fmt::format("--pin needs {} processors", shares.size()));
-  }
-  for (size_t processor = 0, dealt = 0; processor < CPU_SETSIZE; ++processor) {
-    if (!CPU_ISSET(processor, &own)) continue;
-    CPU_SET(processor, &shares[dealt % shares.size()]);
-    ++dealt;
-  }
-  ASSIGN_OR_RETURN(const auto up, ReadUpState(config.data));
-  if (!up.has_value()) return Status::Unavailable("the cluster has ended");
-  for (size_t i = 0; i < shares.size(); ++i) {
-    for (const UpProcess& process : up->processes) {
-      if (process.region == config.regions[i].name) RETURN_IF_ERROR(Pin(process.pid, shares[i]));
-    }
-  }
-  return {};
 }
 
 Status AwaitSettled(const ClusterConfig& config) {

@@ -12,10 +12,6 @@ namespace homeport::cli {
 Result<ClusterConfig> ClusterToMeasure(const Globals& globals, bool wan,
                                        std::unique_ptr<TemporaryCluster>* temporary);
 
-// Divides this process's processors among the regions of a local cluster: regions on one
-// machine otherwise interrupt one another, which datacenters do not.
-Status PinRegions(const ClusterConfig& config);
-
 // Until no region has anything left to replay or to compact. kUnavailable after half an hour.
 Status AwaitSettled(const ClusterConfig& config);
 
