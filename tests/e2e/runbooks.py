@@ -59,7 +59,16 @@ def adding_a_region(m):
         m.restart(region)
         m.await_ready(region)
     m.await_ready("tk")
-    m.run("user", "migrate", "--from", "sh", "--fraction", 1, "--to", "tk")
+
+    def moved():
+        try:
+            m.run("user", "migrate", "--from", "sh", "--fraction", 1, "--to", "tk")
+            return True
+        except c.CommandFailed as refused:
+            c.check("has not been heard of" in str(refused), refused)
+            return False
+
+    c.wait_for("sh has heard of tk", moved)
     lives(m, "alice", "tk")
 
 
