@@ -388,6 +388,11 @@ Result<ClusterConfig> ReadCluster(const toml::table& table, const std::string& f
                                             expected, config.segment_bytes));
     }
   }
+  if (reader.Has("linger_ms")) {
+    config.linger_ms = static_cast<uint32_t>(
+        reader.Integer("linger_ms", 0, kLingerMsMax,
+                       fmt::format("a number of milliseconds from 0 to {}", kLingerMsMax)));
+  }
   if (reader.Has("flush_seconds")) {
     config.flush_seconds = static_cast<uint32_t>(
         reader.Integer("flush_seconds", 1, kFlushSecondsMax,
@@ -532,6 +537,9 @@ std::string FormatClusterConfig(const ClusterConfig& config) {
   }
   if (config.segment_bytes != ClusterConfig().segment_bytes) {
     text += fmt::format("segment_bytes = {}\n", config.segment_bytes);
+  }
+  if (config.linger_ms != ClusterConfig().linger_ms) {
+    text += fmt::format("linger_ms = {}\n", config.linger_ms);
   }
   if (config.flush_seconds != ClusterConfig().flush_seconds) {
     text += fmt::format("flush_seconds = {}\n", config.flush_seconds);

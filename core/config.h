@@ -91,6 +91,8 @@ struct ClusterConfig {
   // A region's store is made durable this often while there is something new; only what is durable
   // everywhere is trimmed.
   uint32_t flush_seconds = 10;
+  // The longest that a write waits for others to share its syncs; 0: none waits.
+  uint32_t linger_ms = 3;
   // What one stream keeps for a region that does not follow, and for how long; 0: for ever.
   uint64_t retention_bytes = uint64_t{16} << 30;
   uint32_t retention_hours = 7 * 24;
@@ -132,6 +134,7 @@ inline constexpr uint8_t kGroupNumberMax = 85;  // ever given in a region; repli
 inline constexpr uint64_t kSegmentBytesMin = 16 << 20;
 inline constexpr uint64_t kSegmentBytesMax = 1 << 30;
 inline constexpr uint32_t kFlushSecondsMax = 3600;
+inline constexpr uint32_t kLingerMsMax = 100;
 inline constexpr uint32_t kRetentionHoursMax = 24 * 366;
 inline constexpr uint32_t kDeviceGoneAfterDaysMax = 366;
 inline constexpr uint32_t kGroupRetentionDaysMax = 3660;

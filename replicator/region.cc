@@ -1,6 +1,7 @@
 #include "replicator/region.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include <fmt/format.h>
@@ -8,6 +9,7 @@
 #include "core/check.h"
 #include "core/format.h"
 #include "core/messaging/pending_places.h"
+#include "replicator/command_batcher.h"
 #include "replicator/outbox.h"
 #include "replicator/replayer.h"
 #include "replicator/shard_primary.h"
@@ -45,6 +47,7 @@ struct Region::Impl {
   RegionStats stats;
   core::Takeovers takeovers;  // all that are known, as the store has them
   core::PendingPlaces pending;
+  CommandBatcher batcher{options.linger_max};
   std::vector<std::unique_ptr<ShardPrimary>> shards;
   std::vector<StreamId> followed;                    // ascending
   std::vector<std::unique_ptr<Replayer>> replayers;  // of followed[i]
@@ -83,6 +86,10 @@ struct Region::Impl {
   void On(Instant now, RegionTick& event, Outbox* out);
 
   Replayer* ReplayerOf(StreamId stream);
+  ShardPrimary& PrimaryOf(const core::Command& command) {
+    return *shards[core::ShardOfCommand(command, options.shards).value()];
+  }
+  void GiveToShards(Instant now, std::vector<Execute> batch, Outbox* out);
   void HandOver(Outbox* out);
   void ApplyReplayed(Instant now, Outbox* out);
   void Announce(Instant now, Outbox* out);
@@ -179,6 +186,14 @@ Replayer* Region::Impl::ReplayerOf(StreamId stream) {
   return replayers[static_cast<size_t>(at - followed.begin())].get();
 }
 
+void Region::Impl::GiveToShards(Instant now, std::vector<Execute> batch, Outbox* out) {
+  if (!batch.empty()) ++stats.command_batches;
+  for (Execute& one : batch) {
+    ShardPrimary& shard = PrimaryOf(one.command);
+    shard.Execute(now, one.ticket, std::move(one.command), out);
+  }
+}
+
 // Gives the intents of what was just applied to their shards, and the trimmer its news.
 void Region::Impl::HandOver(Outbox* out) {
   for (core::PendingIntent& intent : out->pending()) {
@@ -233,8 +248,9 @@ void Region::Impl::On(Instant now, qq::ReadNotSent& event, Outbox* out) {
 
 void Region::Impl::On(Instant now, Execute& event, Outbox* out) {
   if (lacks_relay) return out->Refuse(event.ticket, core::Status::Unavailable(kLacksRelay));
-  const ShardId shard = core::ShardOfCommand(event.command, options.shards);
-  shards[shard.value()]->Execute(now, event.ticket, std::move(event.command), out);
+  ShardPrimary& shard = PrimaryOf(event.command);
+  if (shard.ready()) return batcher.Add(std::move(event));
+  shard.Execute(now, event.ticket, std::move(event.command), out);  // refuses, and says why
 }
 
 void Region::Impl::On(Instant, Regrant& event, Outbox*) {
@@ -284,6 +300,7 @@ void Region::Impl::On(Instant now, EndOfTurn& event, Outbox* out) {
   participant->Advance(now, out);
   if (out->why_stop().has_value()) return;  // whoever is dead appends nothing more
   Announce(now, out);
+  GiveToShards(now, batcher.TakeDue(now), out);
   if (takeovers.count() > 0) HoldTails(now, out);
   for (auto& shard : shards) {
     shard->EndOfTurn(now, event.wall, out);
@@ -488,6 +505,7 @@ void Region::Step(Instant now, RegionEvent event, std::vector<RegionEffect>* eff
     return;
   }
   impl_->last_step = now;
+  const size_t effects_before = effects->size();
   Outbox out(effects, &impl_->stats, &impl_->relay_tokens);
   if (!impl_->started) {
     impl_->started = true;
@@ -496,8 +514,12 @@ void Region::Step(Instant now, RegionEvent event, std::vector<RegionEffect>* eff
   }
   std::visit([&](auto& e) { impl_->On(now, e, &out); }, event);
   impl_->HandOver(&out);
+  for (const RegionEffect& effect : std::span(*effects).subspan(effects_before)) {
+    if (const auto* done = std::get_if<Done>(&effect)) impl_->batcher.Answered(now, done->ticket);
+  }
   if (!out.why_stop().has_value()) return;
   impl_->stopped = true;
+  impl_->GiveToShards(now, impl_->batcher.TakeAll(), &out);  // to be refused
   for (auto& shard : impl_->shards) shard->Stop(*out.why_stop(), &out);
 }
 
@@ -511,6 +533,7 @@ std::optional<Instant> Region::NextDeadline() const {
   for (const auto& shard : impl_->shards) add(shard->NextDeadline());
   for (const auto& replayer : impl_->replayers) add(replayer->NextDeadline());
   add(impl_->participant->NextDeadline());
+  add(impl_->batcher.NextDeadline());
   if (impl_->HoldsNews()) add(std::max(impl_->announce_at, impl_->last_step));
   if (!impl_->flushing && impl_->participant->wants_flush()) return impl_->last_step;
   if (!impl_->flushing && impl_->trimmer.dirty()) add(impl_->flush_at);
@@ -531,6 +554,10 @@ RegionStatus Region::Status() const {
     if (!impl_->lacks_relay) continue;
     status.shards.back().ready = false;
     status.shards.back().why_not = kLacksRelay;
+  }
+  for (const Execute& one : impl_->batcher.waiting()) {
+    const ShardId shard = core::ShardOfCommand(one.command, impl_->options.shards);
+    ++status.shards[shard.value()].commands_queued;
   }
   for (const auto& replayer : impl_->replayers) status.streams.push_back(replayer->Lag());
   std::sort(status.streams.begin(), status.streams.end(),

@@ -4,7 +4,7 @@
 // Pure but for the Store it is given: no sockets, files, clock, threads or randomness. Feed it
 // events, carry out its effects.
 //
-//   command --> ShardPrimary --(entry)--> Writer --(committed)--> applied --> Done
+//   command --> CommandBatcher --> ShardPrimary --> Writer --(committed)--> applied --> Done
 //   stream of another region --> Replayer --> relay log --(RelayPersisted)--> applied
 //   an applied entry's intents for this region --> the target shard's next entry
 //
@@ -59,6 +59,8 @@ struct RegionOptions {
   uint64_t entry_bytes_max = 512 << 10;                      // a draft is finished at this size
   size_t commands_queued_max = 20000;                        // per shard; past that OVERLOADED
   core::Duration command_timeout = std::chrono::seconds(5);  // then NO_QUORUM, outcome unknown
+  // The longest that a command waits for others to go with it (command_batcher.h); 0: none waits.
+  core::Duration linger_max = std::chrono::milliseconds(3);
   // Intents of other regions that wait for own shards, in memory, or in the store while a shard
   // does not serve; past that nothing is replayed.
   uint64_t pending_bytes_max = 64 << 20;
@@ -122,7 +124,7 @@ struct RelayLoaded {
 struct StoreFlushed {
   bool ok = false;
 };
-// End of the driver's turn: what came in is evaluated and sent now. `wall` goes into entries.
+// End of the driver's turn: what is due is evaluated and sent now. `wall` goes into entries.
 struct EndOfTurn {
   core::WallMs wall{0};
 };
@@ -227,6 +229,7 @@ struct RegionStatus {
 };
 struct RegionStats {
   uint64_t commands = 0;
+  uint64_t command_batches = 0;
   uint64_t entries_appended = 0;
   uint64_t entries_applied = 0;
   uint64_t rows_applied = 0;

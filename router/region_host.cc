@@ -101,6 +101,7 @@ replicator::RegionOptions OptionsOf(const core::ClusterConfig& config, Incarnati
   }
   options.session_base = core::RandomBits() >> 1;  // sessions count up from here
   options.flush_every = std::chrono::seconds(config.flush_seconds);
+  options.linger_max = std::chrono::milliseconds(config.linger_ms);
   options.messaging = config.messaging;
   options.writer.announce_after = kAnnounceAfter;
   options.retention_bytes = config.retention_bytes;

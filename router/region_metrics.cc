@@ -213,6 +213,8 @@ void RegionMetrics::UpdateStreams(const RegionFigures& figures) {
 void RegionMetrics::UpdateTotals(const RegionFigures& figures) {
   const replicator::RegionStats& region = *figures.region;
   RaiseTo("commands_total", "Commands executed.", region.commands);
+  RaiseTo("command_batches_total", "Batches in which commands went to their shards.",
+          region.command_batches);
   RaiseTo("entries_appended_total", "Entries appended to own streams.", region.entries_appended);
   RaiseTo("entries_applied_total", "Entries applied, of all streams.", region.entries_applied);
   RaiseTo("rows_applied_total", "Rows written to the store.", region.rows_applied);

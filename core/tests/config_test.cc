@@ -114,6 +114,7 @@ TEST(ConfigTest, FormattedConfigParsesBackToTheSame) {
   config->replica_log_bytes_max = 12345678901;
   config->segment_bytes = 16 << 20;
   config->flush_seconds = 2;
+  config->linger_ms = 0;
   config->retention_bytes = 0;
   config->retention_hours = 5;
   config->messaging.inbox_retention = std::chrono::hours(3);
@@ -137,6 +138,7 @@ TEST(ConfigTest, FormattedConfigParsesBackToTheSame) {
   EXPECT_EQ(again->replica_log_bytes_max, config->replica_log_bytes_max);
   EXPECT_EQ(again->segment_bytes, config->segment_bytes);
   EXPECT_EQ(again->flush_seconds, 2u);
+  EXPECT_EQ(again->linger_ms, 0u);
   EXPECT_EQ(again->retention_bytes, 0u);
   EXPECT_EQ(again->retention_hours, 5u);
   EXPECT_EQ(again->messaging.inbox_retention, std::chrono::hours(3));
@@ -223,6 +225,8 @@ TEST(ConfigTest, ErrorsNameFileKeyAndWhatWasExpected) {
        ": key segment_bytes: expected a multiple of 4096 from 16777216 to 1073741824"},
       {With(Good(), "shards = 8", "shards = 8\nflush_seconds = 0"),
        ": key flush_seconds: expected a number of seconds from 1 to 3600, found 0"},
+      {With(Good(), "shards = 8", "shards = 8\nlinger_ms = 101"),
+       ": key linger_ms: expected a number of milliseconds from 0 to 100, found 101"},
       {With(Good(), "shards = 8", "shards = 8\nretention_bytes = -1"),
        ": key retention_bytes: expected"},
       {With(Good(), "shards = 8", "shards = 8\ndevice_gone_after_days = 0"),
