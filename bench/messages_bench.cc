@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstring>
 #include <memory>
+#include <random>
 #include <vector>
 
 #include "core/files.h"
@@ -45,7 +46,7 @@ class Sender {
   uint64_t sent_to(size_t target) const { return sent_to_[target]; }
 
  private:
-  int64_t DueNs(int64_t started_ns) const;
+  int64_t NextGapNs();
   void SendNext();
 
   Client& client_;
@@ -55,6 +56,7 @@ class Sender {
   const uint64_t run_;
   std::vector<uint64_t> sent_to_;
   std::string body_;
+  std::mt19937_64 random_{run_};
   uint64_t next_ = 0;
   uint64_t measured_ = 0;
   int64_t measured_from_ns_ = 0;
@@ -63,10 +65,11 @@ class Sender {
   Status status_;
 };
 
-// When the next message is to leave.
-int64_t Sender::DueNs(int64_t started_ns) const {
-  if (options_.rate <= 0) return started_ns;
-  return started_ns + static_cast<int64_t>(static_cast<double>(next_) / options_.rate * 1e9);
+// From one message to the next.
+int64_t Sender::NextGapNs() {
+  if (options_.rate <= 0) return 0;
+  const double gaps = options_.poisson ? std::exponential_distribution<>()(random_) : 1;
+  return static_cast<int64_t>(gaps / options_.rate * 1e9);
 }
 
 void Sender::SendNext() {
@@ -93,10 +96,13 @@ Status Sender::Run() {
   const auto ns = [](double seconds) { return static_cast<int64_t>(seconds * 1e9); };
   measured_from_ns_ = NowNs() + ns(options_.warmup_seconds);
   measured_to_ns_ = measured_from_ns_ + ns(options_.seconds);
-  const int64_t started_ns = NowNs();
+  int64_t due_ns = NowNs();
   while (status_.ok() && NowNs() < measured_to_ns_) {
-    while (client_.in_flight() < options_.in_flight && NowNs() >= DueNs(started_ns)) SendNext();
-    const int64_t until_due = std::max<int64_t>(0, DueNs(started_ns) - NowNs());
+    while (client_.in_flight() < options_.in_flight && NowNs() >= due_ns) {
+      SendNext();
+      due_ns += NextGapNs();
+    }
+    const int64_t until_due = std::max<int64_t>(0, due_ns - NowNs());
     const bool full = client_.in_flight() >= options_.in_flight;
     client_.Poll(full ? Duration(std::chrono::milliseconds(100)) : Duration(until_due));
   }

@@ -24,6 +24,7 @@ struct MessagesBenchOptions {
   size_t receivers = 4;
   size_t in_flight = 64;  // over all senders, sent and not answered
   double rate = 0;        // messages/s, while in_flight allows it; 0: as fast as they are answered
+  bool poisson = false;   // at that rate on average, each independent of the others
   size_t group = 0;       // all messages go to one group of so many members; 0: to the receivers
   uint64_t stored = 0;    // inbox items that the region `to` gets first, in other users' inboxes
   std::function<core::Status()> after_storing = nullptr;  // and before anything is measured

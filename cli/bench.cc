@@ -35,6 +35,7 @@ struct MessagesOptions {
   size_t receivers = 4;
   double seconds = 5;
   double rate = 0;
+  bool poisson = false;
   size_t group = 0;
   uint64_t stored = 0;
   bool settle = false;
@@ -269,6 +270,7 @@ int BenchMessages(const Globals& globals, const MessagesOptions& options) {
     messages.body_bytes = options.size;
     messages.seconds = options.seconds;
     messages.rate = options.rate;
+    messages.poisson = options.poisson;
     messages.group = options.group;
     messages.stored = options.stored;
     if (options.settle) messages.after_storing = [&] { return AwaitSettled(config); };
@@ -417,6 +419,7 @@ void AddMessagesBench(CommandLine& line, CLI::App* noun) {
   messages->add_option("--seconds", options->seconds, "Measured")->capture_default_str();
   messages->add_option("--rate", options->rate,
                        "Messages/s; default: as fast as they are answered");
+  messages->add_flag("--poisson", options->poisson, "At random times, not evenly")->needs("--rate");
   messages->add_option("--group", options->group, "All to one group of so many members");
   messages->add_option("--stored", options->stored,
                        "Inbox items of others that the receivers' region gets first");
