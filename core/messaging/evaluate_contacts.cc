@@ -67,6 +67,9 @@ CommandResult Evaluator::Impl::ChangeContact(
 }
 
 CommandResult Evaluator::Impl::operator()(const AskContact& command) {
+  if (CheckContact(command.user, command.peer).ok() && Blocks(command.peer, command.user)) {
+    return Refused(Status::Refused("the receiver blocks the sender"));
+  }
   return ChangeContact(
       command.user, command.peer, command.text,
       [](Contact* contact, MastershipEpoch epoch) { return Want(contact, epoch); });
@@ -98,7 +101,7 @@ void Evaluator::Impl::LearnContact(Uin user, const ContactChange& change) {
   if (is_new && view.CountersOf(user).contact_rows >= kContactsMax / 2) return;
   Contact contact = std::move(known).value_or(Contact{});
   if (!Learn(&contact, change.half)) return;
-  if (change.half.wants) contact.text = change.text;
+  if (change.half.wants) contact.text = contact.blocked ? "" : change.text;
   PutContact(user, change.from, std::move(contact), is_new);
 }
 

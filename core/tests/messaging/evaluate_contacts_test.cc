@@ -65,6 +65,16 @@ TEST(ContactsTest, RemarksAndBlocksStayWithTheirOwner) {
   EXPECT_TRUE(contacts[0].contact.blocked);
 }
 
+TEST(ContactsTest, WhoIsBlockedGetsNoWordsThroughByAsking) {
+  Pair pair;
+  pair.Alice(BlockContact{pair.alice, pair.bob, true});
+  EXPECT_TRUE(pair.Bob(AskContact{pair.bob, pair.alice, "not known yet"}).changed);
+  pair.world.Settle();
+  EXPECT_EQ(pair.Contacts(0, pair.alice).at(0).contact.text, "");
+  EXPECT_TRUE(pair.Bob(DeleteContact{pair.bob, pair.alice}).changed);
+  EXPECT_EQ(pair.Bob(AskContact{pair.bob, pair.alice, "known"}).status.code(), Code::kRefused);
+}
+
 TEST(ContactsTest, AMessageOfWhoIsBlockedIsRefusedAndDroppedUntilThatIsKnown) {
   Pair pair;
   pair.Alice(BlockContact{pair.alice, pair.bob, true});
