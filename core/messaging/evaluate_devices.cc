@@ -115,8 +115,8 @@ size_t Evaluator::Impl::TrimInbox(Uin user, size_t items_max) {
     if (IsGone(device)) continue;
     held = std::min(held.value_or(device.acknowledged), device.acknowledged);
   }
-  const auto keep =
-      held.has_value() ? options.messaging.inbox_retention : options.messaging.device_gone_after;
+  auto keep = options.messaging.inbox_retention;
+  if (!held.has_value()) keep = std::max(keep, options.messaging.device_gone_after);
   const int64_t before_ms = now_ms() - keep.count();
   if (held.has_value() && *held <= counters.floor) return 0;
   // What is drafted and not applied is younger than anything that may go.

@@ -206,6 +206,17 @@ TEST(TrimInboxTest, KeepsForAUserWithoutADeviceAndForgetsAGoneOne) {
   EXPECT_EQ(talk.KeptAfterTrim(), 0u) << "device 1 is gone";
 }
 
+TEST(TrimInboxTest, ALongRetentionHoldsWithoutADeviceToo) {
+  MessagingOptions options = Lazy();
+  options.inbox_retention = 2 * options.device_gone_after;
+  Talk talk(options);
+  talk.Say(2);
+  talk.world.Pass(hours(199));
+  EXPECT_EQ(talk.KeptAfterTrim(), 2u);
+  talk.world.Pass(hours(2));
+  EXPECT_EQ(talk.KeptAfterTrim(), 0u);
+}
+
 TEST(TrimInboxTest, TakesALargeInboxInSteps) {
   Talk talk;
   talk.Register(1);
