@@ -129,7 +129,7 @@ struct Evaluator::Impl {
   CommandResult Run(const One& command) {
     if constexpr (requires { command.once; }) {
       if (command.once != ClientMessageId()) {
-        return RunOnce(OwnerOf(command), command.once, [&] { return (*this)(command); });
+        return RunOnce(OwnerOf(command), OnceOf(command), [&] { return (*this)(command); });
       }
     }
     return (*this)(command);
@@ -141,6 +141,19 @@ struct Evaluator::Impl {
       return command.group;
     } else {
       return command.user;
+    }
+  }
+  // Its id among those. Many users act on one group, and each may count from 1: theirs are set far
+  // apart (Fibonacci hashing).
+  template <class One>
+  static ClientMessageId OnceOf(const One& command) {
+    constexpr uint64_t kSpread = 0x9e3779b97f4a7c15;
+    if constexpr (requires { command.by; }) {
+      return ClientMessageId(command.once.value() + kSpread * command.by.value());
+    } else if constexpr (requires { command.group; }) {
+      return ClientMessageId(command.once.value() + kSpread * command.user.value());
+    } else {
+      return command.once;
     }
   }
   CommandResult RunOnce(Uin owner, ClientMessageId once, const std::function<CommandResult()>& run);

@@ -106,6 +106,20 @@ TEST(OnceTest, ProfileContactsDevicesAndGroupsLikewise) {
 }
 
 // Two commands of one entry, the second the first's repeat: found in what is drafted.
+TEST(OnceTest, EachUserHasItsOwnIdsAtAGroup) {
+  Alice alice;
+  const Uin bob = alice.world.NewAccount(0, AccountKind::kUser, "bob");
+  const Uin carol = alice.world.NewAccount(0, AccountKind::kUser, "carol");
+  const Uin group = alice.world.NewUinAt(0);
+  const auto members = [&] { return ListMembers(alice.world.store(0), kShards, group, Uin(), 9); };
+  alice.Must(CreateGroup{group, "club", alice.uin, ""});
+  for (const Uin user : {bob, carol}) alice.Must(JoinGroup{group, user, Id(1)});
+  EXPECT_EQ(members().size(), 3u);
+  alice.Must(RemoveMember{group, alice.uin, bob, Id(1)});
+  alice.Must(JoinGroup{group, bob, Id(1)});  // the first one again
+  EXPECT_EQ(members().size(), 2u);
+}
+
 TEST(OnceTest, ARepeatInTheSameEntryIsSeen) {
   Alice alice;
   const ShardId shard = ShardOf(alice.uin, kShards);

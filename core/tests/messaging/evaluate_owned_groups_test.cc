@@ -151,6 +151,36 @@ TEST(OwnedGroupsTest, AreOfLimitedSizeAndMayBeClosed) {
   EXPECT_TRUE(club.Group(AddMember{club.group, club.alice, dave}).changed);
 }
 
+// What crosses a link is the streams of its region, each once.
+TEST(OwnedGroupsTest, AMessageTo500InThreeRegionsIsOnlyInTheStreamsOfItsHome) {
+  World world(3, kShards);
+  const Uin owner = world.NewAccount(0, AccountKind::kUser, "owner");
+  const Uin group = world.NewUinAt(0);
+  world.Run(0, CreateGroup{group, "all", owner, ""});
+  std::vector<Uin> users;
+  for (int i = 0; i < 500; ++i) {
+    users.push_back(world.NewAccount(i % 3, AccountKind::kUser, std::to_string(i)));
+    ASSERT_EQ(world.Run(0, JoinGroup{group, users.back()}).status.code(),
+              i < 499 ? Code::kOk : Code::kTooLarge);
+  }
+  users.pop_back();
+  const std::string body = "to five hundred";
+  world.Run(0, core::Post(owner, 1, group, body));
+  world.Settle();
+  for (const Uin user : users) ASSERT_EQ(world.Bodies(2, user).back(), body);
+  std::vector<int> copies(3);
+  for (int region = 0; region < 3; ++region) {
+    for (uint16_t shard = 0; shard < kShards; ++shard) {
+      for (const std::string& entry : world.stream(world.StreamOf(region, ShardId(shard)))) {
+        for (size_t at = entry.find(body); at != entry.npos; at = entry.find(body, at + 1)) {
+          ++copies[region];
+        }
+      }
+    }
+  }
+  EXPECT_EQ(copies, (std::vector{2, 0, 0})) << "in the sender's entry and in the group's";
+}
+
 TEST(ProfileTest, FieldsAreSetRemovedAndSynced) {
   World world(2, kShards);
   const Uin alice = world.NewAccount(0, AccountKind::kUser, "alice");
