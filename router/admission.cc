@@ -75,7 +75,8 @@ struct Admission::ByCommand {
     return self.directory_.ServedHere(command.user);
   }
   Status operator()(const core::CreateGroup& command) const {
-    return self.CheckBirth(command.group);
+    RETURN_IF_ERROR(self.CheckBirth(command.group));
+    return self.CheckReceiver(command.owner, stranger);
   }
   Status operator()(const core::MoveHome& command) const {
     RETURN_IF_ERROR(self.directory_.ServedHere(command.subject));

@@ -139,6 +139,7 @@ void Gateway::OnNews(Instant now, const replicator::News& news, GatewayOutput* o
   for (const Uin user : news.inboxes) {
     impl_->polls.Wake(user);
     impl_->LookAtArrivals(user);
+    impl_->LookAtJoining(user);
   }
   for (const core::Sequenced& message : news.sequenced) impl_->polls.Wake(message.group);
   Tick(now, out);

@@ -62,6 +62,10 @@ Status Gateway::Impl::CheckCommand(const core::Command& command,
 }
 
 void Gateway::Impl::Answer(const Origin& origin, core::Command command) {
+  Submit(origin, std::move(command), now);
+}
+
+void Gateway::Impl::Submit(const Origin& origin, core::Command command, Instant came) {
   std::optional<Admission::Stranger> stranger;
   const Status refused = CheckCommand(command, &stranger);
   if (!refused.ok()) return Reply(origin, refused);
@@ -71,7 +75,10 @@ void Gateway::Impl::Answer(const Origin& origin, core::Command command) {
   const Uin sender = message != nullptr ? message->from : Uin();
   const auto about = AwaitedWord(sender, stranger);
   if (!about.ok()) return Reply(origin, about.status());
-  if (*about) return HoldForWord(origin, **about, sender, std::move(command));
+  if (*about) return HoldForWord(origin, **about, sender, std::move(command), came);
+  if (message != nullptr && AwaitsJoining(*message, came)) {
+    return HoldForWord(origin, sender, sender, std::move(command), came);
+  }
   PendingCommand pending{origin, AnswerOf(command), now, IsOneOf<core::OrderRegion>(command)};
   if (const auto* reserve = std::get_if<core::ReserveHandle>(&command)) {
     pending.claimed = admission.Claimed(reserve->owner, reserve->name);

@@ -80,6 +80,8 @@ struct Gateway::Impl {
   void Answer(const Origin& origin, core::ChangeCommand command);
   void Answer(const Origin& origin, core::NewUin command);
   void Answer(const Origin& origin, core::ReserveHandle command);
+  // `came`: when it arrived; it may have been held since.
+  void Submit(const Origin& origin, core::Command command, core::Instant came);
   core::Status CheckCommand(const core::Command& command,
                             std::optional<Admission::Stranger>* stranger);
   replicator::Ticket Execute(core::Command command, PendingCommand pending = {});
@@ -95,7 +97,12 @@ struct Gateway::Impl {
   // refused.
   core::Result<std::optional<core::Uin>> AwaitedWord(
       core::Uin sender, const std::optional<Admission::Stranger>& receiver);
-  void HoldForWord(const Origin& origin, core::Uin about, core::Uin sender, core::Command command);
+  void HoldForWord(const Origin& origin, core::Uin about, core::Uin sender, core::Command command,
+                   core::Instant came);
+  // A post to a group of another region by who is no member as far as is known here. It may have
+  // overtaken the joining, so it waits a while for news of its sender.
+  bool AwaitsJoining(const core::SendMessage& message, core::Instant came) const;
+  void LookAtJoining(core::Uin user);
   bool CanAskAbout(const Admission::Stranger& stranger) const;
 
   // ---- reads

@@ -3,6 +3,10 @@
 
 #include <utility>
 
+#include "core/messaging/keys.h"
+#include "core/messaging/queries.h"
+#include "core/messaging/rows.h"
+
 namespace homeport::router {
 
 using core::Instant;
@@ -22,18 +26,34 @@ core::Result<std::optional<Uin>> Gateway::Impl::AwaitedWord(
   return before ? before : receiver->uin;
 }
 
-void Gateway::Impl::HoldForWord(const Origin& origin, Uin about, Uin sender,
-                                core::Command command) {
+void Gateway::Impl::HoldForWord(const Origin& origin, Uin about, Uin sender, core::Command command,
+                                Instant came) {
   if (strangers.full() || strangers.HasMany(sender)) {
     return Reply(origin, Status::Overloaded(100,
                                             "many messages wait for a word about whom "
                                             "they are for; try again"));
   }
   repeats.Wait(origin);
-  strangers.Hold(now, about, sender, [this, origin, command = std::move(command)]() mutable {
+  strangers.Hold(now, about, sender, [this, origin, came, command = std::move(command)]() mutable {
     repeats.StopWaiting(origin);
-    Answer(origin, std::move(command));
+    Submit(origin, std::move(command), came);
   });
+}
+
+bool Gateway::Impl::AwaitsJoining(const core::SendMessage& message, Instant came) const {
+  if (!message.to_group || now - came >= StrangersOptions().word_within) return false;
+  const uint16_t shards = options.config.shards;
+  const auto group = core::FindAccount(*store, shards, message.to);
+  if (!group || group->owner == Uin() || group->home == self) return false;
+  const std::string key =
+      core::MemberKey(core::ShardOf(message.to, shards), message.to, message.from);
+  return !core::ReadLive(*store, key).has_value();
+}
+
+// A joining is an event in the new member's inbox.
+void Gateway::Impl::LookAtJoining(Uin user) {
+  if (strangers.WaitsFor(user) != user) return;
+  for (const Strangers::Held& held : strangers.OnWord(now, user, false)) held();
 }
 
 // Else they count as somebody: what is for them waits at the region of their birth.

@@ -52,6 +52,7 @@ TEST_F(GatewayStrangersTest, NobodyIsNoReceiverWhereverItsIdIsFrom) {
     for (const RequestBody& request :
          {RequestBody(core::Send(alice_, 1, uin, "hi")), RequestBody(core::JoinGroup{group_, uin}),
           RequestBody(core::ChangeCommand(core::AddMember{group_, alice_, uin})),
+          RequestBody(core::ChangeCommand(core::CreateGroup{t_.world.NewUinAt(kSh), "g", uin, ""})),
           RequestBody(core::ChangeCommand(core::AskContact{alice_, uin, "hi"}))}) {
       const Status refused = t_.Get<Status>(kSh, request);
       EXPECT_EQ(refused.code(), Code::kBadRequest) << refused;
@@ -143,6 +144,53 @@ TEST_F(GatewayStrangersTest, ARegionThatIsNotReadySaysNothing) {
   Send(1, nobody_);
   t_.Execute(t_.now, kSh, &out_);
   EXPECT_EQ(Answered(0), Code::kOk);
+}
+
+// alice posts to a group of hk, and sh does not know her as a member.
+class GatewayNewMemberTest : public GatewayStrangersTest {
+ protected:
+  GatewayNewMemberTest() {
+    const Uin bob = t_.world.NewAccount(kHk, AccountKind::kUser, "bob");
+    t_.world.Run(kHk, core::CreateGroup{club_, "club", bob, ""});
+    t_.world.Settle();
+  }
+  void Post() {
+    t_.gateway(kSh).Receive(t_.now, ClientPeer(5),
+                            EncodeRequest(1, core::Post(alice_, 1, club_, "hi")), &out_);
+  }
+  void TellNews() { t_.gateway(kSh).OnNews(t_.now, {{alice_}, {}}, &out_); }
+  const Uin club_ = t_.world.NewUinAt(kHk);
+};
+
+TEST_F(GatewayNewMemberTest, APostWaitsForTheJoiningThatItHasOvertaken) {
+  t_.world.Run(kHk, core::JoinGroup{club_, alice_});
+  Post();
+  Send(2, alice_);
+  TellNews();
+  ASSERT_TRUE(Sent().empty());
+  t_.world.Settle();
+  TellNews();
+  EXPECT_EQ(Sent(), (std::vector<uint64_t>{1, 2}));
+  t_.Execute(t_.now, kSh, &out_);
+  EXPECT_EQ(Answered(0), Code::kOk);
+}
+
+TEST_F(GatewayNewMemberTest, WhoHasNotJoinedIsRefusedWhateverOtherNewsComes) {
+  Post();
+  for (int i = 0; i < 10; ++i) {
+    t_.now += std::chrono::milliseconds(100);
+    TellNews();
+  }
+  t_.Execute(t_.now, kSh, &out_);
+  EXPECT_EQ(Answered(0), Code::kRefused);
+}
+
+TEST_F(GatewayNewMemberTest, WhoHasNotJoinedIsRefusedWithoutAnyNews) {
+  Post();
+  t_.now += seconds(1);
+  t_.gateway(kSh).Tick(t_.now, &out_);
+  t_.Execute(t_.now, kSh, &out_);
+  EXPECT_EQ(Answered(0), Code::kRefused);
 }
 
 TEST(StrangersTest, HoldsAndRemembersSoMany) {
