@@ -25,6 +25,12 @@ bool IsId(const Object& id) {
   return id.is_null() || id.is_number_integer() || (text != nullptr && text->size() <= kIdBytesMax);
 }
 
+// Escaped, a page may have six times its bytes. One answer alone must not make a slow reader: it
+// would get the same one again on each connection.
+size_t CountedBytes(size_t text_bytes, const StreamOptions& options) {
+  return std::min(text_bytes, options.output_bytes_max / 2);
+}
+
 }  // namespace
 
 StreamSession::StreamSession(StreamOptions options, const core::ClusterConfig* config,
@@ -33,7 +39,7 @@ StreamSession::StreamSession(StreamOptions options, const core::ClusterConfig* c
 
 void StreamSession::Send(const Json& json, StreamOutput* out) {
   std::string text = core::ToText(json);
-  output_bytes_ += text.size();
+  output_bytes_ += CountedBytes(text.size(), options_);
   if (output_bytes_ > options_.output_bytes_max) {
     out->close = {kPolicyViolation, "slow reader"};
     return OnClosed(out);
@@ -53,7 +59,7 @@ Json StreamSession::Subject() const {
 }
 
 void StreamSession::OnWritten(size_t bytes) {
-  output_bytes_ -= std::min(bytes, output_bytes_);
+  output_bytes_ -= std::min(CountedBytes(bytes, options_), output_bytes_);
 }
 
 // ---- what the client says

@@ -61,7 +61,7 @@ class StreamSession {
 
   void OnText(core::Instant now, std::string_view text, StreamOutput* out);
   void OnAnswer(core::Instant now, uint64_t token, const ResponseBody& body, StreamOutput* out);
-  // So many bytes of `sends` are with the system.
+  // One of `sends`, of so many bytes, is with the system.
   void OnWritten(size_t bytes);
   void Tick(core::Instant now, StreamOutput* out);
   // The connection is gone: what it waited for is given back.

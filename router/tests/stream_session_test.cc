@@ -241,6 +241,19 @@ TEST_F(StreamSessionTest, ASlowReaderIsDropped) {
   EXPECT_TRUE(after.sends.empty() && after.asks.empty() && !after.close);
 }
 
+TEST_F(StreamSessionTest, OnePageThatGrowsByEscapingMakesNoSlowReader) {
+  SyncResult page = Page("t", true);
+  page.messages.emplace_back().body = std::string(250, '\x01');
+  for (int i = 0; i < 3; ++i) {
+    const StreamOutput out = Answer(Say(R"({"sync": {"user": "7"}})").asks.at(0).token, page);
+    ASSERT_EQ(out.sends.size(), 1u);
+    const StreamOutput meanwhile = Say("{}");
+    ASSERT_EQ(meanwhile.sends.size(), 1u);
+    session.OnWritten(out.sends[0].size());
+    session.OnWritten(meanwhile.sends[0].size());
+  }
+}
+
 TEST_F(StreamSessionTest, WhoReadsMayBeToldMuch) {
   for (int i = 0; i < 100; ++i) {
     const StreamOutput out = Say("{}");
