@@ -550,7 +550,7 @@ components:
         epoch: {$ref: "#/components/schemas/Epoch"}
         created_at: {type: string, format: date-time}
         members: {type: integer, description: of a group}
-        owner: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}], description: of a group; null, nobody}
+        owner: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}], description: "of a group; null, nobody"}
         title: {type: string, description: of a group}
         title_base64: {type: string}
         closed: {type: boolean, description: of a group; only its owner adds members}
@@ -590,7 +590,7 @@ components:
       properties:
         snapshot: {type: string}
         more: {type: boolean, description: ask again at once}
-        account: {nullable: true, allOf: [{$ref: "#/components/schemas/Account"}], description: when it changed, with its devices}
+        account: {nullable: true, allOf: [{$ref: "#/components/schemas/Account"}], description: "when it changed, with its devices"}
         devices:
           type: array
           items:
@@ -621,7 +621,7 @@ components:
           nullable: true
           description: how far the user has read; id is null in a group, and where it is not known any more; seq is of a group
           properties: {place: {$ref: "#/components/schemas/Place"}, id: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}]}, seq: {type: integer}}
-        peer_read: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}], description: of the user's messages, the last one that the peer has read}
+        peer_read: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}], description: "of the user's messages, the last one that the peer has read"}
         peer_delivered: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}], description: the last one that a device of the peer has}
     Contact:
       type: object
@@ -650,7 +650,7 @@ components:
         to_name: {type: string}
         to_name_base64: {type: string}
         client_message_id: {allOf: [{$ref: "#/components/schemas/Id"}], description: "as its sender gave it: by this a device knows what it sent itself"}
-        seq: {type: integer, description: in the group; one to one, in the reader's inbox}
+        seq: {type: integer, description: "in the group; one to one, in the reader's inbox"}
         place: {$ref: "#/components/schemas/Place"}
         sent: {type: string, pattern: "^[0-9]+[.][0-9]+[.][0-9]+$", example: "0.3.7340033", description: "its place among all that its sender sent, on whatever side of a move: compare the three numbers, one after the other. Not there for an event, and for what is expired"}
         sent_at: {type: string, format: date-time}
@@ -689,7 +689,7 @@ components:
       type: object
       properties:
         members: {type: array, items: {$ref: "#/components/schemas/Id"}}
-        next: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}], description: the next page begins after this; null, there is none}
+        next: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}], description: "the next page begins after this; null, there is none"}
     AwaitSequenced:
       type: object
       required: [sender, client_message_id]

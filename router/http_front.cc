@@ -6,6 +6,7 @@
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/asio/write.hpp>
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
 #include <boost/beast/websocket.hpp>
@@ -49,6 +50,7 @@ constexpr size_t kLingerBytesMax = 4 << 20;
 constexpr size_t kReadAheadBytes = 512;  // at once, while a request is held
 constexpr auto kTickEvery = std::chrono::milliseconds(50);
 constexpr auto kAcceptAgainAfter = std::chrono::milliseconds(100);
+constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 constexpr const char* kJsonType = "application/json";
 constexpr const char* kProblemType = "application/problem+json";
 constexpr const char* kForwardField = "Homeport-Forward";
@@ -236,14 +238,31 @@ class Connection : public std::enable_shared_from_this<Connection> {
     parser_->header_limit(kHeadBytesMax);
     parser_->body_limit(kApiBodyBytesMax);
     stream_.expires_after(kQuietMax);
-    http::async_read(
+    http::async_read_header(
         stream_, buffer_, *parser_,
-        [self = shared_from_this()](error_code failed, size_t) { self->OnRead(failed); });
+        [self = shared_from_this()](error_code failed, size_t) { self->OnHead(failed); });
   }
 
  private:
   using Request = http::request<http::string_body>;
   using Reply = http::response<http::string_body>;
+
+  // Some clients send a body only when they are told to (RFC 9110, section 10.1.1).
+  void OnHead(error_code failed) {
+    if (failed || parser_->is_done()) return OnRead(failed);
+    const Request& head = parser_->get();
+    if (head.version() < 11 || !beast::iequals(head[http::field::expect], "100-continue")) {
+      return ReadBody();
+    }
+    // If that fails the read does, too.
+    asio::async_write(stream_, asio::buffer(kContinue),
+                      [self = shared_from_this()](error_code, size_t) { self->ReadBody(); });
+  }
+  void ReadBody() {
+    http::async_read(
+        stream_, buffer_, *parser_,
+        [self = shared_from_this()](error_code failed, size_t) { self->OnRead(failed); });
+  }
 
   void OnRead(error_code failed) {
     if (!failed) return Handle(parser_->release());
@@ -470,6 +489,7 @@ class HttpFrontThread final : public HttpFront {
       if (is_full || core::IsReservedDescriptor(socket.native_handle())) {
         hub_.meters.refused.Increment();
       } else {
+        socket.set_option(tcp::no_delay(true), failed);  // news must not wait behind an answer
         std::make_shared<Connection>(&hub_, std::move(socket))->Read();
       }
       Accept();

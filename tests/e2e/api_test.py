@@ -373,6 +373,16 @@ def malformed_http(urls, seed):
     c.check(re.findall(rb"HTTP/1.1 (\d+)", answer) == [b"200", b"404", b"200"], answer)
 
 
+def waits_to_continue(urls, alice):
+    """As .NET and older curl do: the body follows only when the gateway has said so."""
+    body = json.dumps({"user": alice}).encode()
+    with zmtp.connect("tcp://" + urls["sh"].removeprefix("http://")) as sock, sock.makefile("rb") as answer:
+        sock.sendall(b"POST /v1/sync HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: %d\r\n\r\n" % len(body))
+        c.check(answer.readline() + answer.readline() == b"HTTP/1.1 100 Continue\r\n\r\n", "it is told to go on")
+        sock.sendall(body)
+        c.check(answer.readline().startswith(b"HTTP/1.1 200 "), "and answered")
+
+
 def close_code(gateway, *frames, **flags):
     stream_ = api.WebSocket(gateway)
     try:
@@ -488,6 +498,25 @@ def served(url):
         return False
 
 
+def refusals():
+    """What is well-formed and not allowed, in a cluster in which every recall is too late."""
+    with api_cluster.start(recall_seconds=0) as (_, urls):
+        sh = api.Api(urls["sh"])
+        ann, ben = (sh.must("POST", "/v1/accounts", {"kind": "user", "name": name})["account"]["uin"] for name in ("ann", "ben"))
+
+        def refused(path, body, why):
+            status, problem = sh.post(path, body)
+            c.check((status, problem.get("title")) == (403, "REFUSED") and why in problem["detail"], problem)
+
+        sh.must("POST", "/v1/send", {"from": ann, "client_message_id": "1", "to": ben, "text": "hi"})
+        sh.must("POST", f"/v1/users/{ben}/contacts/{ann}/block", {})
+        refused("/v1/send", {"from": ann, "client_message_id": "2", "to": ben, "text": "hi"}, "blocks")
+        group = sh.must("POST", "/v1/uins")["uin"]
+        sh.must("POST", "/v1/groups", {"uin": group, "name": "private", "owner": ben})
+        refused("/v1/send", {"from": ann, "client_message_id": "3", "group": group, "text": "hi"}, "only members")
+        refused("/v1/recall", {"from": ann, "client_message_id": "1"}, "within 0 s")
+
+
 def main():
     with api_cluster.start(api_origins="http://chat.example, https://other.example") as (cluster, urls):
         before = {p["pid"] for p in cluster.processes()}
@@ -498,6 +527,7 @@ def main():
         problems(urls, alice, bob)
         changes(urls, alice, bob)
         pages_of_other_sites(urls)
+        waits_to_continue(urls, alice)
         malformed_http(urls, 1)
         malformed_streams(urls, 2)
         slow_reader(cluster, urls, alice)
@@ -507,6 +537,7 @@ def main():
         c.check(metric(cluster, "malformed_total") > 100, "what is no HTTP is counted")
         c.check(metric(cluster, "limited_total") >= 2, "fast clients are counted")
         region_restarts(cluster, urls, alice, bob)
+    refusals()
         cluster.run("verify", timeout=120)
 
 
