@@ -121,6 +121,11 @@ int HowItEnds(const SocketFd& socket) {
   return got == 0 ? 0 : errno;
 }
 
+// Of a connection that may be reset before anybody asks whether it stands: an error is told once.
+int HowAConnectEnds(const std::string& address) {
+  return HowItEnds(std::move(StartConnect(address)).value());
+}
+
 std::string RandomBytes(size_t count, uint64_t seed) {
   sim::Random random(seed);
   std::string bytes(count, ' ');
@@ -252,8 +257,7 @@ TEST_F(RelayTest, ATargetThatIsDownIsAResetAfterARoundTrip) {
   target_.Close();
   Box box({milliseconds(10), {}, 0}, nobody);
   const auto begun = std::chrono::steady_clock::now();
-  const SocketFd client = ConnectTo(box.door());
-  EXPECT_EQ(HowItEnds(client), ECONNRESET);
+  EXPECT_EQ(HowAConnectEnds(box.door()), ECONNRESET);
   EXPECT_GE(std::chrono::steady_clock::now() - begun, milliseconds(20));
   EXPECT_EQ(box.Figure("connections"), 0u);
 }
@@ -334,8 +338,7 @@ TEST_F(RelayTest, PastItsLimitConnectionsAreRefused) {
   Box box({milliseconds(1), {}, 0}, target(), options);
   const SocketFd first = ConnectTo(box.door());
   const SocketFd server = AcceptFrom(target_);
-  const SocketFd second = ConnectTo(box.door());
-  EXPECT_EQ(HowItEnds(second), ECONNRESET);
+  EXPECT_EQ(HowAConnectEnds(box.door()), ECONNRESET);
   EXPECT_EQ(box.Figure("refused"), 1u);
 }
 
