@@ -16,7 +16,9 @@ using quorum_queue::LastEpoch;
 void DiskImage::Put(const EntryRun& run, bool missing_only) {
   Seq seq = run.first;
   for (const std::string_view payload : Payloads(run)) {
-    if (seq > trimmed_ && !(missing_only && Holds(seq, run.epoch))) {
+    if (missing_only && Holds(seq, run.epoch)) {
+      repeated_[{applying_, seq}] = {run.epoch, std::string(payload)};
+    } else if (seq > trimmed_) {
       entries_[seq] = {run.epoch, std::string(payload)};
       records_[seq] = applying_;
     }
@@ -31,7 +33,17 @@ void DiskImage::NoteMended(Seq first, uint64_t count) {
   }
 }
 
+void DiskImage::Replay() {
+  for (const auto& [place, entry] : repeated_) {
+    const auto [record, seq] = place;
+    const bool is_dropped = seq <= trimmed_ || entry.epoch < EpochAt(chain_, seq);
+    if (is_dropped || !damaged_.contains({seq, entry.epoch})) continue;
+    if (entries_.emplace(seq, entry).second) records_[seq] = record;
+  }
+}
+
 void DiskImage::Lose(quorum_queue::RecordNumber number) {
+  std::erase_if(repeated_, [&](const auto& one) { return one.first.first == number; });
   for (auto entry = entries_.begin(); entry != entries_.end();) {
     if (records_[entry->first] != number) {
       ++entry;

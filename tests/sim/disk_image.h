@@ -31,6 +31,8 @@ class DiskImage {
                                    const core::SharedBytes& body);
   // The record cannot be read any more: its entries are gone.
   void Lose(quorum_queue::RecordNumber number);
+  // The log is read from its beginning: what was lost is found in a later Fill that repeated it.
+  void Replay();
   const std::map<Seq, CheckedEntry>& entries() const { return entries_; }
   WriterEpoch promised() const { return promised_; }
   const Chain& chain() const { return chain_; }
@@ -57,6 +59,7 @@ class DiskImage {
   std::map<Seq, CheckedEntry> entries_;
   quorum_queue::RecordNumber applying_;
   std::map<Seq, quorum_queue::RecordNumber> records_;  // that the entries are in
+  std::map<std::pair<quorum_queue::RecordNumber, Seq>, CheckedEntry> repeated_;
   std::set<std::pair<Seq, WriterEpoch>> damaged_;
   std::map<Seq, WriterEpoch> mended_;
   bool recovering_ = false;

@@ -71,6 +71,11 @@ TEST(DiskImageTest, AFillLeavesWhatIsHeldInTheRecordThatHasIt) {
   EXPECT_FALSE(image.Holds(Seq(2), epoch));
 }
 
+// A replica starts with a damaged record, and reads its entry from a later Fill: it lacks nothing.
+TEST(QueueSimTest, AnEntryThatALaterRecordRepeatsIsNotLacking) {
+  EXPECT_EQ(RunQueueSim(WithSeed(188425994)).violation, std::nullopt);
+}
+
 TEST(QueueSimTest, OneSeedIsOneHistory) {
   for (const uint64_t seed : {3, 4, 5}) {
     const QueueSimResult once = RunQueueSim(WithSeed(seed));

@@ -89,6 +89,7 @@ bool SimReplica::Replay() {
       return false;
     }
   }
+  image_.Replay();
   if (tell_lost_) notes_.push_back(&kFoundAtStart);
   if (machine_->knows_promises()) return true;
   notes_.push_back(&kDoesNotStart);
