@@ -2,9 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <map>
 #include <utility>
 
 #include "core/format.h"
+#include "core/messaging/keys.h"
+#include "core/messaging/rows.h"
 
 namespace homeport::replicator {
 namespace {
@@ -33,6 +37,7 @@ bool Applier::Apply(Instant now, std::string_view payload, uint64_t log_bytes, O
                           sound.message()));
     return false;
   }
+  NoteNeeded(summary.adopted_deps);
   if (const core::Status written = store_->Write(batch_); !written.ok()) {
     Refused(now, written, out);
     return false;
@@ -51,7 +56,6 @@ bool Applier::Apply(Instant now, std::string_view payload, uint64_t log_bytes, O
   stats.stale_rows += summary.stale_rows;
   for (core::PendingIntent& intent : summary.pending) out->pending().push_back(std::move(intent));
   for (const core::HomeChange& change : summary.moved) out->moved().push_back(change);
-  for (const core::Position& dep : summary.adopted_deps) out->adopted_deps().push_back(dep);
   if (summary.takeover.has_value()) out->takeovers().push_back(std::move(*summary.takeover));
   out->applied().push_back({stream_, applied_, log_bytes, summary.work, std::move(summary.report)});
   if (!summary.inboxes.empty() || !summary.sequenced.empty()) {
@@ -59,6 +63,19 @@ bool Applier::Apply(Instant now, std::string_view payload, uint64_t log_bytes, O
                    summary.written_at});
   }
   return true;
+}
+
+// After a restart an own entry may be applied before what it rests on. That goes into the store
+// with the entry: the process may end again, and the next one does not see this entry any more.
+void Applier::NoteNeeded(const std::vector<core::Position>& deps) {
+  std::map<StreamId, Seq> highest;
+  for (const auto& [stream, seq] : deps) highest[stream] = std::max(highest[stream], seq);
+  for (const auto& [stream, seq] : highest) {
+    if (seq <= core::AppliedSeq(*store_, stream)) continue;
+    std::string key = core::NeededKey(stream_.shard(), stream);
+    if (seq.value() <= core::ReadNumber(*store_, key)) continue;
+    batch_.Put(std::move(key), core::EncodeNumber(seq.value()));
+  }
 }
 
 void Applier::Refused(Instant now, const core::Status& status, Outbox* out) {

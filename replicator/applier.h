@@ -41,6 +41,7 @@ class Applier {
   std::optional<Instant> NextDeadline() const { return corrupt_ ? std::nullopt : retry_at_; }
 
  private:
+  void NoteNeeded(const std::vector<core::Position>& deps);
   void Refused(Instant now, const core::Status& status, Outbox* out);
 
   const StreamId stream_;

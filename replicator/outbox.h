@@ -68,8 +68,6 @@ class Outbox {
   std::vector<core::PendingIntent>& pending() { return pending_; }
   std::vector<AppliedEntry>& applied() { return applied_; }
   std::vector<core::HomeChange>& moved() { return moved_; }
-  // Of the own entries applied since it was last emptied.
-  std::vector<core::Position>& adopted_deps() { return adopted_deps_; }
   // That applied entries tell of.
   std::vector<core::Takeover>& takeovers() { return takeovers_; }
 
@@ -80,7 +78,6 @@ class Outbox {
   std::vector<core::PendingIntent> pending_;
   std::vector<AppliedEntry> applied_;
   std::vector<core::HomeChange> moved_;
-  std::vector<core::Position> adopted_deps_;
   std::vector<core::Takeover> takeovers_;
   std::optional<std::string> why_;
 };

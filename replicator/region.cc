@@ -206,7 +206,6 @@ void Region::Impl::HandOver(Outbox* out) {
     for (auto& shard : shards) shard->Learned(change);
   }
   out->moved().clear();
-  out->adopted_deps().clear();  // of entries that a shard applied while it serves
   for (AppliedEntry& entry : out->applied()) trimmer.Applied(std::move(entry));
   out->applied().clear();
   for (const core::Takeover& takeover : out->takeovers()) participant->Heard(takeover, out);

@@ -201,11 +201,6 @@ void ShardPrimary::CatchUp(Instant now, Outbox* out) {
           catch_up_.seq(), applier_.applied());
     if (!applier_.Apply(now, catch_up_.payload(), out)) return;
     catch_up_.Pop();
-    for (const core::Position& dep : out->adopted_deps()) {
-      Seq& needed = adopted_deps_[dep.stream];
-      needed = std::max(needed, dep.seq);
-    }
-    out->adopted_deps().clear();
   }
   if (!open_.has_value() || applier_.applied() < *open_) return;
   if (applier_.applied() > *open_ || !catch_up_.empty()) {
@@ -219,12 +214,11 @@ void ShardPrimary::CatchUp(Instant now, Outbox* out) {
   awaited_.emplace();
   for (const StreamId source : options_.streams) {
     Seq used = core::ConsumedSeq(*store_, options_.self, source, options_.shard);
-    const auto needed = adopted_deps_.find(source);
+    const Seq needed(core::ReadNumber(*store_, core::NeededKey(options_.shard, source)));
     const bool planted = options_.messaging.move_bug == core::PlantedMoveBug::kServesAfterRestart;
-    if (needed != adopted_deps_.end() && !planted) used = std::max(used, needed->second);
+    if (!planted) used = std::max(used, needed);
     if (used > core::AppliedSeq(*store_, source)) awaited_->push_back({source, used});
   }
-  adopted_deps_.clear();
   BecomeReady(out);
 }
 

@@ -226,7 +226,6 @@ class ShardPrimary {
   RunQueue catch_up_;
   std::optional<Seq> open_;                      // of writer_
   std::optional<std::vector<Awaited>> awaited_;  // consumed, to be applied again
-  std::map<StreamId, Seq> adopted_deps_;         // what users adopted in entries replayed now need
   std::optional<Seq> trimmed_;                   // the stream begins after what is applied
   std::optional<Seq> held_nowhere_;              // what the reader lacks
 

@@ -203,6 +203,8 @@ std::string_view TableName(Table table) {
       return "unrelayed";
     case Table::kReconciled:
       return "reconciled";
+    case Table::kNeeded:
+      return "needed";
   }
   return "unknown";
 }
@@ -389,6 +391,9 @@ std::string UnrelayedKey(StreamId stream) {
 }
 std::string ReconciledKey(StreamId stream) {
   return KeyWriter(stream.shard(), Table::kReconciled, 8).U64(stream.value()).Take();
+}
+std::string NeededKey(ShardId shard, StreamId stream) {
+  return KeyWriter(shard, Table::kNeeded, 8).U64(stream.value()).Take();
 }
 std::string RecordChangePrefix(ShardId shard, Uin user, std::string_view table) {
   return KeyWriter(shard, Table::kRecordChange, kRecordHeadBytes + table.size())

@@ -45,6 +45,7 @@
 //   43 role_pending  role u16, source stream, seq, index u32   as pending, of any other region
 //   45 unrelayed     stream                          the relay log lacks its entries up to here
 //   46 reconciled    stream                          how far its heir has read it beyond the cut
+//   47 needed        stream                          the shard serves once that is applied so far
 //
 // Design sections 4 to 6, docs/formats.md.
 #pragma once
@@ -99,6 +100,7 @@ enum class Table : uint8_t {
   kRolePending = 43,
   kUnrelayed = 45,
   kReconciled = 46,
+  kNeeded = 47,
 };
 inline constexpr std::array kReplicatedTables = {
     Table::kAccount,  Table::kName,         Table::kMember,       Table::kGroupMessage,
@@ -157,6 +159,7 @@ std::string RolePendingKey(ShardId target, Incarnation role, StreamId source, Se
                            uint32_t index);
 std::string UnrelayedKey(StreamId stream);
 std::string ReconciledKey(StreamId stream);
+std::string NeededKey(ShardId shard, StreamId stream);
 std::string RecordChangePrefix(ShardId shard, Uin user, std::string_view table);
 std::string RecordChangeKey(ShardId shard, Uin user, std::string_view table, const Stamp& stamp);
 std::string ReservedKey(ShardId shard, Uin partition, std::string_view folded);

@@ -94,6 +94,7 @@ bool GoesAlong(Table table) {
     case Table::kActsBy:
     case Table::kFreeze:
     case Table::kUnrelayed:
+    case Table::kNeeded:
       return false;
   }
   return false;  // of a version that has more tables

@@ -91,8 +91,8 @@ TEST(RegionMovesTest, NothingIsLostNorTwiceWhoeverMovesAndWhateverFails) {
 }
 
 // What the inbox of a user has in its new home at the moment when that serves it again, after it
-// has lost its store.
-size_t InboxWhenServedAgain(PlantedMoveBug bug) {
+// has lost its store. `twice`: it ends again when its store has the Adopt, and not what that needs.
+size_t InboxWhenServedAgain(PlantedMoveBug bug, bool twice = false) {
   WorldOptions options;
   options.region.messaging.move_bug = bug;
   options.relay_load = seconds(1);
@@ -107,6 +107,15 @@ size_t InboxWhenServedAgain(PlantedMoveBug bug) {
   world.FlushRelay(1);
   world.store(1).Crash(0);
   world.RestartRegion(1);
+  if (twice) {
+    const auto has_adopt = [&] {
+      return core::FindHome(world.rows(1), world.shards(), alice).home == world.incarnation(1);
+    };
+    EXPECT_TRUE(world.RunUntil(has_adopt, seconds(60)));
+    EXPECT_TRUE(Inbox(world, 1, alice).empty());
+    EXPECT_TRUE(world.store(1).Flush().ok());
+    world.RestartRegion(1);
+  }
   EXPECT_TRUE(world.RunUntil([&] { return !world.ServingRegions(alice).empty(); }, seconds(60)));
   return Inbox(world, 1, alice).size();
 }
@@ -114,6 +123,10 @@ size_t InboxWhenServedAgain(PlantedMoveBug bug) {
 TEST(RegionMovesTest, ServesWhoItAdoptedOnlyWhenAllIsHereAgain) {
   EXPECT_EQ(InboxWhenServedAgain(PlantedMoveBug::kNone), 5u);
   EXPECT_LT(InboxWhenServedAgain(PlantedMoveBug::kServesAfterRestart), 5u);
+}
+
+TEST(RegionMovesTest, WaitsForWhatAnAdoptNeedsAfterASecondRestartToo) {
+  EXPECT_EQ(InboxWhenServedAgain(PlantedMoveBug::kNone, true), 5u);
 }
 
 // ---- each rule left out is noticed
