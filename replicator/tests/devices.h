@@ -18,6 +18,7 @@
 #include "core/messaging/sync.h"
 #include "core/messaging/user_rows.h"
 #include "replicator/tests/chat.h"
+#include "replicator/tests/received.h"
 #include "replicator/tests/world.h"
 #include "router/acknowledgements.h"
 
@@ -37,7 +38,7 @@ class Devices {
         const auto result =
             world_.Must(owner.home, core::RegisterDevice{owner.uin, devices_.size() + 1, "d"});
         ASSERT_TRUE(result.status.ok()) << result.status;
-        devices_.push_back({person, result.device, {}, {}, {}});
+        devices_.push_back({person, result.device, {}, {}, {}, {}});
       }
     }
     for (size_t i = 0; i < devices_.size(); ++i) Go(i);
@@ -48,16 +49,20 @@ class Devices {
   void StopChaos() { chaos_ = false; }
   // They ask no more.
   void Stop() { stopped_ = true; }
-  // Every device but those that came back from a backup has all, and every two of a person the
-  // same, in the same order.
+  // Every device got all, and every two of a person the same, in the same order. One that came
+  // back from a backup has it again, or was told to begin again.
   void Check() const {
     for (const Device& device : devices_) {
       SCOPED_TRACE("device " + std::to_string(device.number.value()));
-      if (device.lost_some) continue;
-      chat_.CheckReceived(device.person, takeovers_ ? WithoutRetried(device) : device.now.received);
+      if (takeovers_) {
+        if (!device.restored) chat_.CheckReceived(device.person, WithoutRetried(device));
+        continue;
+      }
+      chat_.CheckReceived(device.person, device.ever.messages);
+      device.now.received.ExpectNoGap(device.ever);
       for (const Device& other : devices_) {
-        if (other.person != device.person || other.lost_some || takeovers_) continue;
-        EXPECT_EQ(Ids(device), Ids(other));
+        if (other.person != device.person) continue;
+        EXPECT_EQ(device.ever.Ids(), other.ever.Ids());
       }
     }
   }
@@ -87,7 +92,7 @@ class Devices {
  private:
   struct State {
     std::string snapshot;
-    std::vector<core::SyncMessage> received;
+    Received received;
   };
   struct Device {
     size_t person;
@@ -95,18 +100,14 @@ class Devices {
     State now;
     State disk;  // before a snapshot is brought, what it covers is there
     std::vector<State> backups;
-    bool lost_some = false;  // it came back from a backup
+    Received ever;
+    bool restored = false;  // from a backup
   };
 
   // Where its commands go; a home that is not served just now refuses them.
   size_t HomeOf(const Chat::Person& person) const {
     const std::vector<size_t> homes = world_.ServingRegions(person.uin);
     return homes.empty() ? person.home : homes.front();
-  }
-  static std::vector<core::MessageId> Ids(const Device& device) {
-    std::vector<core::MessageId> ids;
-    for (const core::SyncMessage& message : device.now.received) ids.push_back(message.id);
-    return ids;
   }
 
   // Without what it had got from a region that died with it, and whose sender got no answer and
@@ -116,10 +117,10 @@ class Devices {
     std::set<core::MessageId> in_inbox;
     for (const auto& one : Inbox(world_, HomeOf(owner), owner.uin)) in_inbox.insert(one.id);
     std::set<std::string> kept;
-    for (const auto& one : device.now.received) {
+    for (const auto& one : device.now.received.messages) {
       if (in_inbox.contains(one.id)) kept.insert(one.body);
     }
-    std::vector<core::SyncMessage> received = device.now.received;
+    std::vector<core::SyncMessage> received = device.now.received.messages;
     std::erase_if(received, [&](const auto& one) {
       return !in_inbox.contains(one.id) && kept.contains(one.body);
     });
@@ -168,8 +169,10 @@ class Devices {
       device.now = device.disk;
       ++crashes_;
     } else if (chaos_ && world_.Chance(3) && !device.backups.empty()) {
-      device.lost_some = true;  // it may be: what it had since is perhaps gone
-      device.now = device.disk = device.backups[world_.Random(device.backups.size())];
+      device.restored = true;
+      device.now = device.backups[world_.Random(device.backups.size())];
+      if (device.now.snapshot.empty()) device.now.received.BeginAgain();
+      device.disk = device.now;
     }
     const Chat::Person& owner = chat_.people()[device.person];
     // Also where it is not known yet that the user has moved on.
@@ -221,18 +224,19 @@ class Devices {
     if (page.status().code() == core::Code::kUnavailable) return;  // an old home: it asks again
     if (!page.ok()) {
       ASSERT_EQ(page.status().code(), core::Code::kResync) << page.status();
-      EXPECT_TRUE(device.lost_some || takeovers_)
+      EXPECT_TRUE(device.restored || takeovers_)
           << "a device that keeps coming is told to begin again";
       ++resyncs_;
       device.now.snapshot.clear();
+      device.now.received.BeginAgain();
       return;
     }
     device.now.snapshot = page->snapshot;
     for (const core::SyncMessage& message : page->messages) {
-      const bool has = std::any_of(device.now.received.begin(), device.now.received.end(),
-                                   [&](const auto& one) { return one.id == message.id; });
-      EXPECT_TRUE(!has || device.lost_some || takeovers_) << "twice: " << message.body;
-      if (!has) device.now.received.push_back(message);
+      Received& received = device.now.received;
+      EXPECT_TRUE(received.Add(message) || received.began_again || takeovers_)
+          << "twice: " << message.body;
+      device.ever.Add(message);
     }
     if (!page->messages.empty() && world_.Chance(300)) {
       Read(device, page->messages[world_.Random(page->messages.size())]);

@@ -175,7 +175,8 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(Planted{PlantedBug::kTellsNoNews, "TellsNoNews", "received"},
                     Planted{PlantedBug::kAcknowledgesAll, "AcknowledgesAll", "trimmed is"},
                     Planted{PlantedBug::kNewIdsAfterCrash, "NewIdsAfterCrash", "twice"},
-                    Planted{PlantedBug::kKeepsSnapshotOnly, "KeepsSnapshotOnly", "received"}),
+                    Planted{PlantedBug::kKeepsSnapshotOnly, "KeepsSnapshotOnly", "a gap"},
+                    Planted{PlantedBug::kHidesResync, "HidesResync", "a gap"}),
     [](const auto& planted) { return planted.param.name; });
 
 }  // namespace

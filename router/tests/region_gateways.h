@@ -27,6 +27,7 @@ enum class PlantedBug {
   kAcknowledgesAll,    // it takes for acknowledged what it has not even given out
   kNewIdsAfterCrash,   // a client sends again under another id what may have been accepted
   kKeepsSnapshotOnly,  // it keeps how far it is before what it got
+  kHidesResync,        // its application is not told that it begins again
 };
 
 class RegionGateways {

@@ -17,6 +17,7 @@
 #include "core/messaging/snapshot.h"
 #include "core/messaging/user_rows.h"
 #include "replicator/tests/chat.h"
+#include "replicator/tests/received.h"
 #include "router/client_impl.h"
 #include "router/session.h"
 #include "router/tests/client_network.h"
@@ -64,17 +65,17 @@ class SessionDevices {
     for (SimProcess& process : processes_) process.End();
   }
 
-  // Every device but those that came back from a backup has all, once, and every two of a person
-  // the same, in the same order.
+  // Every device got all, once, and every two of a person the same, in the same order. One that
+  // came back from a backup has it again, or was told to begin again.
   void Check() const {
     for (const Device& device : devices_) {
       SCOPED_TRACE("device " + std::to_string(device.number.value()) + " of person " +
                    std::to_string(device.person));
-      if (device.lost_some) continue;
-      chat_.CheckReceived(device.person, device.disk.received);
+      chat_.CheckReceived(device.person, device.ever.messages);
+      device.disk.received.ExpectNoGap(device.ever);
       for (const Device& other : devices_) {
-        if (other.person != device.person || other.lost_some) continue;
-        EXPECT_EQ(Ids(device), Ids(other));
+        if (other.person != device.person) continue;
+        EXPECT_EQ(device.ever.Ids(), other.ever.Ids());
       }
     }
   }
@@ -98,7 +99,7 @@ class SessionDevices {
  private:
   struct Disk {
     std::string snapshot;
-    std::vector<core::SyncMessage> received;
+    replicator::Received received;
   };
   struct Device {
     size_t person = 0;
@@ -109,16 +110,13 @@ class SessionDevices {
     std::deque<core::SendMessage> written;  // by its person, and not in the queue yet
     uint64_t next_message = 1;
     std::vector<Disk> backups;
-    bool lost_some = false;                                       // it came back from one
+    bool restored = false;  // from one
+    replicator::Received ever;
+    core::Stamp furthest;  // of its positions before it was restored
     std::map<std::string, replicator::World::OnDone> unanswered;  // by body
     SimProcess* process = nullptr;
   };
 
-  static std::vector<core::MessageId> Ids(const Device& device) {
-    std::vector<core::MessageId> ids;
-    for (const core::SyncMessage& message : device.disk.received) ids.push_back(message.id);
-    return ids;
-  }
   const replicator::Chat::Person& OwnerOf(const Device& device) const {
     return chat_.people()[device.person];
   }
@@ -139,11 +137,12 @@ class SessionDevices {
     if (device->process == nullptr) return;  // it has not begun again yet
     ++crashes_;
     device->process->End();
-    device->disk.received.resize(device->received_kept);
+    device->disk.received.messages.resize(device->received_kept);
     if (world_.Chance(50) && !device->backups.empty()) {
+      device->furthest = std::max(device->furthest, PositionOf(*device));
       device->disk = device->backups[world_.Random(device->backups.size())];
-      device->received_kept = device->disk.received.size();
-      device->lost_some = true;  // it may be: what it had since is perhaps gone
+      device->received_kept = device->disk.received.messages.size();
+      device->restored = true;
     }
     StartSoon(device);
   }
@@ -201,23 +200,22 @@ class SessionDevices {
       if (self->over()) return;
       if (worked.ok()) continue;
       ASSERT_EQ(worked.code(), core::Code::kResync) << worked;
-      EXPECT_TRUE(device->lost_some) << "a device that keeps coming is told to begin again";
+      EXPECT_TRUE(device->restored) << "a device that keeps coming is told to begin again";
       ++resyncs_;
       device->disk.snapshot.clear();
+      if (bug_ != PlantedBug::kHidesResync) device->disk.received.BeginAgain();
       device->queued = session.queued();
       return StartSoon(device);
     }
   }
   void Keep(Device* device, const SyncResult& page) {
-    std::vector<core::SyncMessage>& received = device->disk.received;
-    device->received_kept = received.size();
+    replicator::Received& received = device->disk.received;
+    device->received_kept = received.messages.size();
     for (const SyncedMessage& message : page.messages) {
-      const bool has = std::any_of(received.begin(), received.end(),
-                                   [&](const auto& one) { return one.id == message.id; });
-      EXPECT_TRUE(!has || device->lost_some) << "twice: " << message.body;
-      if (!has) received.push_back(message);
+      EXPECT_TRUE(received.Add(message) || received.began_again) << "twice: " << message.body;
+      device->ever.Add(message);
     }
-    if (bug_ != PlantedBug::kKeepsSnapshotOnly) device->received_kept = received.size();
+    if (bug_ != PlantedBug::kKeepsSnapshotOnly) device->received_kept = received.messages.size();
     device->disk.snapshot = page.snapshot;
     if (device->backups.size() < 20 && world_.Chance(50)) device->backups.push_back(device->disk);
   }
@@ -233,12 +231,11 @@ class SessionDevices {
     on_done.mapped()(result);
   }
 
-  // What is gone from an inbox is with every device.
+  // What is gone from an inbox every device has had on its disk.
   void Look() {
     if (stopped_) return;
     for (const Device& device : devices_) {
-      if (device.lost_some) continue;
-      const core::Stamp has = PositionOf(device);
+      const core::Stamp has = std::max(device.furthest, PositionOf(device));
       const Uin user = OwnerOf(device).uin;
       for (const size_t home : world_.ServingRegions(user)) {
         const core::Stamp floor =
