@@ -26,13 +26,12 @@ int RunBenchReplica(const std::string& dir, const std::string& endpoint) {
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);
   ::signal(SIGTERM, Stop);
   ::signal(SIGINT, SIG_IGN);  // the parent ends us
-  core::Context context;
   quorum_queue::ReplicaServerOptions options;
   options.dir = dir;
   options.endpoint = endpoint;
   auto identity = quorum_queue::ReadIdentity(dir);
   if (identity.ok()) options.expected = *identity;
-  auto server = quorum_queue::ReplicaServer::Open(context, std::move(options));
+  auto server = quorum_queue::ReplicaServer::Open(std::move(options));
   if (!server.ok()) {
     std::fprintf(stderr, "replica: %s\n", server.status().ToString().c_str());
     return 1;

@@ -59,8 +59,7 @@ struct DaemonOptions {
 // back from an old copy, it goes on with a new one.
 class ReplicaHost {
  public:
-  static Result<std::unique_ptr<ReplicaHost>> Start(core::Context& context,
-                                                    const core::ClusterConfig& config,
+  static Result<std::unique_ptr<ReplicaHost>> Start(const core::ClusterConfig& config,
                                                     const core::RegionConfig& region, size_t index,
                                                     const DaemonOptions& daemon);
   ~ReplicaHost() { Stop(); }
@@ -74,7 +73,6 @@ class ReplicaHost {
   Status StartAnew();
   core::Health Ready() const;
 
-  core::Context* context_ = nullptr;
   quorum_queue::ReplicaServerOptions options_;
   mutable std::mutex mutex_;  // of the next, between this thread and HTTP
   std::unique_ptr<quorum_queue::ReplicaServer> server_;  // null while it starts anew
@@ -102,8 +100,7 @@ Status FormatIfNew(const quorum_queue::ReplicaServerOptions& options,
   return {};
 }
 
-Result<std::unique_ptr<ReplicaHost>> ReplicaHost::Start(core::Context& context,
-                                                        const core::ClusterConfig& config,
+Result<std::unique_ptr<ReplicaHost>> ReplicaHost::Start(const core::ClusterConfig& config,
                                                         const core::RegionConfig& region,
                                                         size_t index, const DaemonOptions& daemon) {
   quorum_queue::ReplicaServerOptions options;
@@ -131,9 +128,8 @@ Result<std::unique_ptr<ReplicaHost>> ReplicaHost::Start(core::Context& context,
   options.replica.needs_admission = !daemon.alone;
   options.registry = std::make_shared<prometheus::Registry>();
   auto host = std::make_unique<ReplicaHost>();
-  host->context_ = &context;
   host->options_ = options;
-  ASSIGN_OR_RETURN(host->server_, quorum_queue::ReplicaServer::Open(context, options));
+  ASSIGN_OR_RETURN(host->server_, quorum_queue::ReplicaServer::Open(options));
   ASSIGN_OR_RETURN(host->http_,
                    core::HttpServer::Start(
                        region.replicas[index].http, options.registry, [] { return core::Health{}; },
@@ -165,7 +161,7 @@ Status ReplicaHost::StartAnew() {
   ASSIGN_OR_RETURN(const std::string done,
                    quorum_queue::FormatForReplace(options_.dir, options_.expected, old));
   core::LogWarn("replaced", {{"what", done}, {"why", "its directory was an old copy"}});
-  ASSIGN_OR_RETURN(server, quorum_queue::ReplicaServer::Open(*context_, options_));
+  ASSIGN_OR_RETURN(server, quorum_queue::ReplicaServer::Open(options_));
   std::lock_guard lock(mutex_);
   server_ = std::move(server);
   return {};
@@ -324,8 +320,7 @@ Status Serve(const DaemonOptions& options) {
   for (size_t i = 0; i < region.replicas.size(); ++i) {
     const bool ours = options.role == "all" || options.replica == region.NumberOfReplica(i);
     if (!ours) continue;
-    ASSIGN_OR_RETURN(replicas.emplace_back(),
-                     ReplicaHost::Start(context, config, region, i, options));
+    ASSIGN_OR_RETURN(replicas.emplace_back(), ReplicaHost::Start(config, region, i, options));
   }
   if (options.role == "replica") {
     signals.stop().wait(false);

@@ -28,6 +28,10 @@ uint64_t ReadNumber(std::string_view bytes, size_t size) {
   return number;
 }
 
+size_t HeadBytes(char flags) {
+  return (flags & kLong) != 0 ? kLongHeadBytes : 2;
+}
+
 void AppendNumber(uint64_t number, size_t size, std::string* out) {
   for (size_t i = size; i-- > 0;) *out += static_cast<char>(number >> 8 * i);
 }
@@ -72,23 +76,31 @@ void ZmtpSession::AppendHead(size_t frame_bytes, bool more_frames, std::string* 
 
 bool ZmtpSession::Receive(std::string_view bytes, std::vector<Message>* messages,
                           std::string* answer) {
-  std::string kept = std::exchange(rest_, {});
-  if (!kept.empty()) {
-    kept.append(bytes);
-    bytes = kept;
+  while (!bytes.empty() && state_ != State::kBroken) {
+    if (!room_.empty()) {
+      bytes.remove_prefix(Fill(bytes, messages));
+      continue;
+    }
+    if (rest_.empty()) {
+      const size_t taken = Take(bytes, messages, answer);
+      if (taken == 0) rest_ = std::exchange(bytes, {});
+      bytes.remove_prefix(taken);
+      continue;
+    }
+    // Only the step that was begun is copied here, not all that came behind it.
+    const std::string_view piece = bytes.substr(0, Missing());
+    rest_.append(piece);
+    bytes.remove_prefix(piece.size());
+    if (Take(rest_, messages, answer) > 0) std::string().swap(rest_);  // with its memory
   }
-  while (state_ != State::kBroken) {
-    const size_t taken = Take(bytes, messages, answer);
-    if (taken == 0) break;
-    bytes.remove_prefix(taken);
-  }
-  if (state_ == State::kBroken) return false;
-  if (bytes.size() == kept.size()) {
-    rest_ = std::move(kept);  // a long frame comes in many pieces
-  } else {
-    rest_ = bytes;
-  }
-  return true;
+  return state_ != State::kBroken;
+}
+
+size_t ZmtpSession::Missing() const {
+  if (state_ == State::kGreeting) return kGreetingBytes - rest_.size();
+  const size_t head = HeadBytes(rest_[0]);
+  if (rest_.size() < head) return head - rest_.size();
+  return head + ReadNumber(std::string_view(rest_).substr(1), head - 1) - rest_.size();
 }
 
 size_t ZmtpSession::Take(std::string_view bytes, std::vector<Message>* messages,
@@ -100,7 +112,7 @@ size_t ZmtpSession::Take(std::string_view bytes, std::vector<Message>* messages,
     state_ = State::kBroken;
     return 0;
   }
-  const size_t head = (flags & kLong) != 0 ? kLongHeadBytes : 2;
+  const size_t head = HeadBytes(flags);
   if (bytes.size() < head) return 0;
   const uint64_t size = ReadNumber(bytes.substr(1), head - 1);
   const uint64_t bytes_max = state_ == State::kReady ? message_bytes_max_ : kReadyBytesMax;
@@ -108,12 +120,16 @@ size_t ZmtpSession::Take(std::string_view bytes, std::vector<Message>* messages,
     state_ = State::kBroken;
     return 0;
   }
-  if (bytes.size() < head + size) return 0;
+  if (bytes.size() < head + size) {
+    if (!reserves_ || (flags & kCommand) != 0) return 0;
+    Reserve(size, (flags & kMore) != 0);
+    return head;
+  }
   const std::string_view body = bytes.substr(head, size);
   if ((flags & kCommand) != 0) {
     TakeCommand(body, answer);
   } else {
-    TakeFrame(body, (flags & kMore) != 0, messages);
+    TakeFrame(SharedBytes(std::string(body)), (flags & kMore) != 0, messages);
   }
   return head + size;
 }
@@ -180,13 +196,28 @@ bool ZmtpSession::ReadMetadata(std::string_view properties) {
   return is_requester;
 }
 
-void ZmtpSession::TakeFrame(std::string_view body, bool more, std::vector<Message>* messages) {
-  if (state_ != State::kReady || frames_.size() == kFramesMax) {
+void ZmtpSession::Reserve(size_t size, bool more) {
+  std::shared_ptr<char[]> memory = std::make_unique_for_overwrite<char[]>(size);
+  room_ = {memory.get(), size};
+  reserved_ = SharedBytes(std::move(memory), {room_.data(), size});
+  more_after_reserved_ = more;
+}
+
+size_t ZmtpSession::Fill(std::string_view bytes, std::vector<Message>* messages) {
+  const size_t size = std::min(bytes.size(), room_.size());
+  if (bytes.data() != room_.data()) bytes.copy(room_.data(), size);
+  room_ = room_.subspan(size);
+  if (room_.empty()) TakeFrame(std::exchange(reserved_, {}), more_after_reserved_, messages);
+  return size;
+}
+
+void ZmtpSession::TakeFrame(SharedBytes body, bool more, std::vector<Message>* messages) {
+  if (state_ != State::kReady || frames_.size() == frames_max_) {
     state_ = State::kBroken;
     return;
   }
-  frames_.emplace_back(std::string(body));
   frames_bytes_ += body.size();
+  frames_.push_back(std::move(body));
   if (more) return;
   messages->push_back(std::exchange(frames_, {}));
   frames_bytes_ = 0;

@@ -9,6 +9,8 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,16 +25,24 @@ class ZmtpSession {
   static constexpr size_t kFramesMax = 16;
 
   // A message with more bytes in its frames, or more frames, cuts its sender off.
-  explicit ZmtpSession(uint64_t message_bytes_max) : message_bytes_max_(message_bytes_max) {}
+  // `reserves`: a frame gets all its memory when its head has come, and is not copied once more.
+  // Not for very many peers that anybody may be: nine bytes of each would take so much.
+  explicit ZmtpSession(uint64_t message_bytes_max, size_t frames_max = kFramesMax,
+                       bool reserves = false)
+      : message_bytes_max_(message_bytes_max), frames_max_(frames_max), reserves_(reserves) {}
 
   // Takes what came, in any pieces. Adds whole messages to `messages` and what is to be said now to
   // `answer`. False: the connection is to be closed; what was added before holds.
   bool Receive(std::string_view bytes, std::vector<Message>* messages, std::string* answer);
 
+  // Where the next bytes belong, if that is reserved; else empty. Who reads them right there gives
+  // them to Receive all the same.
+  std::span<char> room() const { return room_; }
+
   // Whether the peer has said who it is: only then may it be sent messages.
   bool ready() const { return state_ == State::kReady; }
   // Of a message of which more has to come.
-  uint64_t held_bytes() const { return rest_.size() + frames_bytes_; }
+  uint64_t held_bytes() const { return rest_.size() + reserved_.size() + frames_bytes_; }
   // As the peer chose it; empty when it did not.
   const std::string& identity() const { return identity_; }
 
@@ -43,18 +53,27 @@ class ZmtpSession {
 
  private:
   enum class State : uint8_t { kGreeting, kHandshake, kReady, kBroken };
+  // How many bytes the step that `rest_` begins lacks at least.
+  size_t Missing() const;
   // Takes one step from the front of `bytes`. How many bytes that took; 0: there is too little.
   size_t Take(std::string_view bytes, std::vector<Message>* messages, std::string* answer);
   size_t TakeGreeting(std::string_view bytes);
   void TakeCommand(std::string_view body, std::string* answer);
   bool ReadMetadata(std::string_view properties);
-  void TakeFrame(std::string_view body, bool more, std::vector<Message>* messages);
+  void Reserve(size_t size, bool more);
+  size_t Fill(std::string_view bytes, std::vector<Message>* messages);
+  void TakeFrame(SharedBytes body, bool more, std::vector<Message>* messages);
 
   const uint64_t message_bytes_max_;
+  const size_t frames_max_;
+  const bool reserves_;
+  bool more_after_reserved_ = false;
   State state_ = State::kGreeting;
   std::string identity_;
-  std::string rest_;  // of what came, the part of a step
-  Message frames_;    // of a message that goes on
+  std::string rest_;      // of what came, the part of a step
+  SharedBytes reserved_;  // a frame that has not come whole
+  std::span<char> room_;  // what is missing of it
+  Message frames_;        // of a message that goes on
   uint64_t frames_bytes_ = 0;
 };
 

@@ -25,7 +25,7 @@
 namespace homeport::core {
 namespace {
 
-constexpr size_t kReadBytes = 16 << 10;  // then it is another peer's turn
+constexpr size_t kReadBytes = 16 << 10;
 constexpr size_t kEventsPerLook = 256;
 constexpr int kAcceptedPerLook = 64;
 constexpr int kAcceptBacklog = 1024;
@@ -99,8 +99,8 @@ class SendQueue {
 };
 
 struct Connection {
-  Connection(int descriptor, uint64_t message_bytes_max)
-      : fd(descriptor), session(message_bytes_max) {}
+  Connection(int descriptor, const ZmtpRouterOptions& options)
+      : fd(descriptor), session(options.message_bytes_max, options.frames_max, options.reserves) {}
   const int fd;
   PeerId id;  // empty until the handshake is over
   ZmtpSession session;
@@ -160,6 +160,7 @@ struct ZmtpRouter::Impl {
   void Accept();
   void AcceptLater();
   void Read(uint64_t number, Connection& connection);
+  bool Take(uint64_t number, Connection& connection, std::string_view bytes);
   bool Identify(uint64_t number, Connection& connection);
   bool Send(const PeerId& peer, Frames frames, uint64_t peer_bytes_max);
   bool HasRoom(const Connection& connection, uint64_t peer_bytes_max) const;
@@ -247,8 +248,7 @@ void ZmtpRouter::Impl::Accept() {
       ::close(fd);
       return AcceptLater();
     }
-    Connection& connection =
-        connections.try_emplace(number, fd, options.message_bytes_max).first->second;
+    Connection& connection = connections.try_emplace(number, fd, options).first->second;
     handshakes.emplace_back(SteadyNow() + options.handshake_max, number);
     connection.queue.Add(ZmtpSession::Greeting());
     queued_bytes += connection.queue.bytes();
@@ -263,12 +263,26 @@ void ZmtpRouter::Impl::AcceptLater() {
 }
 
 void ZmtpRouter::Impl::Read(uint64_t number, Connection& connection) {
-  const ssize_t size = ::recv(connection.fd, buffer.data(), buffer.size(), MSG_DONTWAIT);
-  if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
-  if (size <= 0) return Close(number);
+  for (size_t read = 0; read < options.turn_bytes;) {
+    const std::span<char> room = connection.session.room();
+    const std::span<char> into = room.size() > buffer.size() ? room : buffer;
+    const ssize_t got = ::recv(connection.fd, into.data(), into.size(), MSG_DONTWAIT);
+    if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
+    if (got <= 0) return Close(number);
+    const auto size = static_cast<size_t>(got);
+    if (!Take(number, connection, {into.data(), size})) {
+      ++malformed;
+      return Close(number);
+    }
+    if (size < into.size()) return;  // that was all
+    read += size;
+  }
+}
+
+// False: the connection is to be closed.
+bool ZmtpRouter::Impl::Take(uint64_t number, Connection& connection, std::string_view bytes) {
   messages.clear();
   answer.clear();
-  const std::string_view bytes(buffer.data(), static_cast<size_t>(size));
   bool is_good = connection.session.Receive(bytes, &messages, &answer);
   if (connection.id.empty() && connection.session.ready()) is_good = Identify(number, connection);
   if (!connection.id.empty()) {
@@ -280,14 +294,12 @@ void ZmtpRouter::Impl::Read(uint64_t number, Connection& connection) {
   held_bytes -= std::exchange(connection.held_bytes, connection.session.held_bytes());
   if (connection.held_bytes > 0 && is_new) connection.held_since = SteadyNow();
   held_bytes += connection.held_bytes;
-  if (!is_good || held_bytes > options.held_bytes_max) {
-    ++malformed;
-    return Close(number);
-  }
-  if (answer.empty() || !HasRoom(connection, kAlwaysBytes)) return;
+  if (!is_good || held_bytes > options.held_bytes_max) return false;
+  if (answer.empty() || !HasRoom(connection, kAlwaysBytes)) return true;
   connection.queue.Add(answer);
   queued_bytes += answer.size();
   FlushLater(number, connection);
+  return true;
 }
 
 // Who comes again by the name it chose takes the place of its former connection.

@@ -1,5 +1,5 @@
 // ZmtpRouter: a ROUTER socket for very many peers, most of which say nothing for a long time: the
-// door for clients. They connect with ZeroMQ's library as to any other.
+// door for clients; and for a replica's few, who send much. They connect with ZeroMQ's library as to any other.
 //
 // Not ZeroMQ's own: that one takes 28 to 84 KiB for an idle peer (docs/performance.md, "Idle
 // connections"), this one about half of one, and what it sends and receives needs no second thread.
@@ -19,6 +19,7 @@
 #include "core/socket.h"
 #include "core/status.h"
 #include "core/time.h"
+#include "core/zmtp.h"
 
 namespace homeport::core {
 
@@ -29,6 +30,9 @@ struct ZmtpRouterOptions {
   uint64_t held_bytes_max = 256ull << 20;    // of messages that are not whole, of all peers
   // From half of that on a message may take as long as a handshake, too.
   Duration handshake_max = std::chrono::seconds(30);
+  size_t frames_max = ZmtpSession::kFramesMax;  // of a message received; as message_bytes_max
+  size_t turn_bytes = 16 << 10;                 // read of one peer; then it is another's turn
+  bool reserves = false;                        // as ZmtpSession's
 };
 
 class ZmtpRouter {

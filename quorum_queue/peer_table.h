@@ -1,4 +1,4 @@
-// PeerTable: numbers for the connections of a RouterSocket; a number is never used again. Bounded:
+// PeerTable: numbers for the connections of a ZmtpRouter; a number is never used again. Bounded:
 // past peers_max the peer heard of longest ago is forgotten. Not thread safe.
 #pragma once
 

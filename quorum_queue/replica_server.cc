@@ -12,6 +12,7 @@
 #include "core/files.h"
 #include "core/format.h"
 #include "core/log.h"
+#include "core/zmtp_router.h"
 #include "quorum_queue/codec.h"
 #include "quorum_queue/log_record.h"
 #include "quorum_queue/peer_table.h"
@@ -35,6 +36,21 @@ constexpr Duration kNewsWait = std::chrono::milliseconds(10);
 // has to last until trimming, which is such news, has freed a segment.
 constexpr Duration kNewsWhileFullEvery = std::chrono::seconds(1);
 
+// Its frames are bodies of at most kFrameBytesMax together, and one that describes them.
+constexpr uint64_t kRequestBytesMax = 2 * kFrameBytesMax;
+// Well above every credit window: what is dropped past it is for a peer that stopped reading.
+constexpr uint64_t kPeerQueueBytesMax = 1ull << 30;
+
+core::ZmtpRouterOptions SocketOptionsOf(const ReplicaServerOptions& options) {
+  return {.endpoint = options.endpoint,
+          .message_bytes_max = kRequestBytesMax,
+          .queued_bytes_max = 2 * kPeerQueueBytesMax,
+          .held_bytes_max = 8 * kRequestBytesMax,
+          .frames_max = core::kFramesMax,
+          .turn_bytes = options.batch_bytes_max,
+          .reserves = true};
+}
+
 // Nobody waits for its answer, or for what it has logged to be on disk.
 bool MayWait(const ReplicaRequest& request) {
   if (const auto* append = std::get_if<Append>(&request)) {
@@ -56,7 +72,7 @@ class ReplicaServerOnDisk final : public ReplicaServer {
         peers_(options_.peers_max),
         scrubber_(options_.scrub) {}
 
-  Status Start(core::Context& context);
+  Status Start();
   Status OpenLog();
   void Run(const std::atomic<bool>& stop) override;
 
@@ -107,7 +123,7 @@ class ReplicaServerOnDisk final : public ReplicaServer {
   ReplicaMetrics metrics_;
   RecoveryReport recovery_;
   std::unique_ptr<SegmentLog> log_;
-  std::unique_ptr<core::RouterSocket> socket_;
+  std::unique_ptr<core::ZmtpRouter> socket_;
   Replica replica_;
   bool amnesiac_ = false;
   std::atomic<ReplicaPhase> phase_ = ReplicaPhase::kWaiting;
@@ -162,9 +178,9 @@ Status ReplicaServerOnDisk::OpenLog() {
   return Status::Ok();
 }
 
-Status ReplicaServerOnDisk::Start(core::Context& context) {
+Status ReplicaServerOnDisk::Start() {
   RETURN_IF_ERROR(OpenLog());
-  ASSIGN_OR_RETURN(socket_, core::RouterSocket::Bind(context, options_.endpoint, kFrameBytesMax));
+  ASSIGN_OR_RETURN(socket_, core::ZmtpRouter::Listen(SocketOptionsOf(options_)));
   OnTick(core::SteadyNow());
   core::LogInfo("replica_started", {{"region", identity_.region},
                                     {"replica", std::to_string(identity_.replica)},
@@ -189,11 +205,13 @@ void ReplicaServerOnDisk::Run(const std::atomic<bool>& stop) {
     SyncAppended(now);
     for (const RecordNumber record : scrubber_.Poll(now, log_.get())) lost_.insert(record);
     TellLost(now);
+    socket_->Flush();
     if (received) continue;
     const Duration wait = sync_at_ ? std::max(*sync_at_ - now, Duration(0)) : kPollEvery;
     poller.Wait(std::chrono::ceil<std::chrono::microseconds>(wait).count());
   }
   if (unsynced_records_ > 0) Sync();
+  socket_->Flush();
 }
 
 bool ReplicaServerOnDisk::Drain(Instant now) {
@@ -281,6 +299,7 @@ void ReplicaServerOnDisk::SyncAppended(Instant now) {
 
 void ReplicaServerOnDisk::Sync() {
   sync_at_.reset();
+  socket_->Flush();  // what is answered already does not wait for the disk
   const Instant start = core::SteadyNow();
   log_->Sync();
   const Instant end = core::SteadyNow();
@@ -462,20 +481,20 @@ bool ReplicaServerOnDisk::LoadRuns(AnswerEffect* effect) {
 
 void ReplicaServerOnDisk::Send(ReplicaPeer peer, Frames frames) {
   const core::PeerId* id = peers_.Find(peer);
-  if (id == nullptr || !socket_->Send(*id, std::move(frames))) metrics_.answers_dropped.Increment();
+  const bool sent = id != nullptr && socket_->Send(*id, std::move(frames), kPeerQueueBytesMax);
+  if (!sent) metrics_.answers_dropped.Increment();
 }
 
 }  // namespace
 
-Result<std::unique_ptr<ReplicaServer>> ReplicaServer::Open(core::Context& context,
-                                                           ReplicaServerOptions options) {
+Result<std::unique_ptr<ReplicaServer>> ReplicaServer::Open(ReplicaServerOptions options) {
   // Identity first: a directory that is not there must not be made by the lock.
   ASSIGN_OR_RETURN(Identity identity, ReadIdentity(options.dir));
   RETURN_IF_ERROR(CheckIdentity(options.dir, options.expected, identity));
   ASSIGN_OR_RETURN(auto lock, core::DirectoryLock::Take(options.dir));
   auto server = std::make_unique<ReplicaServerOnDisk>(std::move(options), std::move(identity),
                                                       std::move(lock));
-  RETURN_IF_ERROR(server->Start(context));
+  RETURN_IF_ERROR(server->Start());
   return std::unique_ptr<ReplicaServer>(std::move(server));
 }
 

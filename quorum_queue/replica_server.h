@@ -29,7 +29,7 @@ namespace homeport::quorum_queue {
 
 struct ReplicaServerOptions {
   std::string dir;        // formatted (identity.h); the log's segments lie in it too
-  std::string endpoint;   // as RouterSocket::Bind
+  std::string endpoint;   // as core/listen_address.h
   Identity expected;      // disk 0: any
   SegmentLogOptions log;  // its dir is ignored
   SegmentScrubberOptions scrub;
@@ -52,8 +52,7 @@ enum class ReplicaPhase : uint8_t {
 class ReplicaServer {
  public:
   // Takes the directory's lock, checks its identity, replays its log and binds the socket.
-  static core::Result<std::unique_ptr<ReplicaServer>> Open(core::Context& context,
-                                                           ReplicaServerOptions options);
+  static core::Result<std::unique_ptr<ReplicaServer>> Open(ReplicaServerOptions options);
   virtual ~ReplicaServer() = default;
 
   // Serves until `stop`, which is looked at every 50 ms, or until it must give up its directory

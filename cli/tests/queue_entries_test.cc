@@ -42,7 +42,7 @@ class QueueEntriesTest : public testing::Test {
     options.log.segment_bytes = 512 << 10;
     options.log.record_bytes_max = 128 << 10;
     options.log.prepared_segments = 1;
-    auto server = quorum_queue::ReplicaServer::Open(context_, std::move(options));
+    auto server = quorum_queue::ReplicaServer::Open(std::move(options));
     ASSERT_TRUE(server.ok()) << server.status();
     servers_.push_back(std::move(server).value());
     threads_.emplace_back([this, one = servers_.back().get()] { one->Run(stop_); });

@@ -35,8 +35,9 @@ TEST_F(ZmtpSessionTest, GreetsAndTakesMessagesInAnyPieces) {
   const std::string all =
       kHello + FrameOf(0, "one") + FrameOf(1, "a") + FrameOf(0, "") + long_head + long_body;
   const std::vector<std::string> expected = {"one|", "a||", long_body + "|"};
-  for (size_t size = 1; size <= all.size(); ++size) {
-    ZmtpSession session(1000);
+  for (size_t turn = 2; turn < 2 * all.size() + 2; ++turn) {
+    const size_t size = turn / 2;
+    ZmtpSession session(1000, ZmtpSession::kFramesMax, /*reserves=*/turn % 2 == 1);
     messages_.clear();
     answer_.clear();
     for (size_t at = 0; at < all.size(); at += size) {
@@ -46,6 +47,22 @@ TEST_F(ZmtpSessionTest, GreetsAndTakesMessagesInAnyPieces) {
     EXPECT_EQ(answer_, Ready("ROUTER"));
     EXPECT_EQ(session.identity(), "me");
   }
+}
+
+TEST_F(ZmtpSessionTest, AFrameStaysWhereItWasReadIfThatIsReserved) {
+  const std::string begun = kHello + FrameOf(0, "abcde").substr(0, 4);
+  ASSERT_TRUE(Receive(begun));
+  EXPECT_TRUE(session_.room().empty());
+  ZmtpSession session(1000, ZmtpSession::kFramesMax, /*reserves=*/true);
+  ASSERT_TRUE(session.Receive(begun, &messages_, &answer_));
+  EXPECT_EQ(session.held_bytes(), 5u);
+  const std::span<char> room = session.room();
+  ASSERT_EQ(room.size(), 3u);
+  std::string_view("cde").copy(room.data(), room.size());
+  ASSERT_TRUE(session.Receive({room.data(), room.size()}, &messages_, &answer_));
+  ASSERT_EQ(Texts(), std::vector<std::string>{"abcde|"});
+  EXPECT_EQ(messages_[0][0].view().data() + 2, room.data());
+  EXPECT_EQ(session.held_bytes(), 0u);
 }
 
 TEST_F(ZmtpSessionTest, CutsOffWhoSpeaksSomethingElse) {

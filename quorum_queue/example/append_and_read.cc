@@ -32,7 +32,7 @@ T OrDie(core::Result<T> result) {
 
 // A replica as a thread; in production it is a process on a machine of its own.
 struct RunningReplica {
-  RunningReplica(core::Context& context, const std::string& dir, uint8_t number) {
+  RunningReplica(const std::string& dir, uint8_t number) {
     Identity identity{"example", "here", kRegion, number, NewDiskId(), 1};
     if (auto status = FormatReplica(dir, identity); !status.ok()) OrDie<int>(status);
     ReplicaServerOptions options;
@@ -40,7 +40,7 @@ struct RunningReplica {
     options.endpoint = "tcp://127.0.0.1:0";
     options.expected = identity;
     options.log.segment_bytes = 8 << 20;
-    server = OrDie(ReplicaServer::Open(context, options));
+    server = OrDie(ReplicaServer::Open(options));
     thread = std::thread([this] { server->Run(stop); });
   }
   ~RunningReplica() {
@@ -65,8 +65,8 @@ int main(int argc, char** argv) {
   Group group;
   for (uint8_t i = 0; i < 3; ++i) {
     const auto number = static_cast<uint8_t>(i + 1);
-    replicas[i] = std::make_unique<RunningReplica>(
-        context, dir + "/replica-" + std::to_string(number), number);
+    replicas[i] =
+        std::make_unique<RunningReplica>(dir + "/replica-" + std::to_string(number), number);
     endpoints.push_back({{0, i}, replicas[i]->server->endpoint()});
     group.disks[i] = replicas[i]->server->identity().disk;
   }

@@ -32,7 +32,7 @@ const StreamId kStream(Incarnation(3), core::ShardId(0));
 
 class RunningReplica {
  public:
-  RunningReplica(core::Context& context, const std::string& dir, uint8_t number) {
+  RunningReplica(const std::string& dir, uint8_t number) {
     const Identity identity{"c1", "sh", Incarnation(3), number, NewDiskId(), 1};
     EXPECT_TRUE(FormatReplica(dir, identity).ok());
     ReplicaServerOptions options;
@@ -42,7 +42,7 @@ class RunningReplica {
     options.log.segment_bytes = 4 << 20;
     options.log.record_bytes_max = 2 << 20;
     options.log.prepared_segments = 1;
-    auto opened = ReplicaServer::Open(context, options);
+    auto opened = ReplicaServer::Open(options);
     EXPECT_TRUE(opened.ok()) << opened.status();
     server_ = std::move(opened).value();
     thread_ = std::thread([this] { server_->Run(stop_); });
@@ -66,7 +66,7 @@ class QueueDriversTest : public testing::Test {
     for (uint8_t i = 0; i < 3; ++i) {
       const auto number = static_cast<uint8_t>(i + 1);
       replicas_[i] = std::make_unique<RunningReplica>(
-          context_, dir_.path() + "/replica-" + std::to_string(number), number);
+          dir_.path() + "/replica-" + std::to_string(number), number);
       endpoints_.push_back({{0, i}, replicas_[i]->server().endpoint()});
       group.disks[i] = replicas_[i]->server().identity().disk;
     }

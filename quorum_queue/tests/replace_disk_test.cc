@@ -116,7 +116,7 @@ TEST(FormatForReplaceTest, AFormatThatWasCutShortIsDoneAgain) {
 
 class Server {
  public:
-  Server(core::Context& context, const std::string& dir, uint8_t replica, bool waits = false) {
+  Server(const std::string& dir, uint8_t replica, bool waits = false) {
     ReplicaServerOptions options;
     options.replica.needs_admission = waits;
     options.dir = dir;
@@ -127,7 +127,7 @@ class Server {
     options.log.prepared_segments = 1;
     options.scrub.bytes_per_s = 1 << 30;
     options.scrub.pass_every = std::chrono::milliseconds(100);
-    auto opened = ReplicaServer::Open(context, std::move(options));
+    auto opened = ReplicaServer::Open(std::move(options));
     EXPECT_TRUE(opened.ok()) << opened.status();
     server_ = std::move(opened).value();
     thread_ = std::thread([this] { server_->Run(stop_); });
@@ -197,7 +197,7 @@ TEST(ReplaceDiskTest, AReplicaWithANewDiskBecomesAFullMemberAndStaysOne) {
   ASSERT_TRUE(FormatForReplace(dir_of(3), IdentityOf(3), DiskId()).ok());
   const DiskId fresh = ReadIdentity(dir_of(3))->disk;
   for (uint8_t r = 1; r <= 3; ++r) {
-    servers.push_back(std::make_unique<Server>(context, dir_of(r), r));
+    servers.push_back(std::make_unique<Server>(dir_of(r), r));
     endpoints.push_back({{1, static_cast<uint8_t>(r - 1)}, servers.back()->endpoint()});
   }
   auto client = QueueClient::Connect(context, endpoints, core::WhenDown::kQueue).value();
@@ -235,7 +235,7 @@ TEST(ReplaceDiskTest, AReplicaWithANewDiskBecomesAFullMemberAndStaysOne) {
   keeper->reset();
   EXPECT_EQ(grants->groups()[0].disks[2], fresh);
   servers.pop_back();
-  servers.push_back(std::make_unique<Server>(context, dir_of(3), 3));
+  servers.push_back(std::make_unique<Server>(dir_of(3), 3));
   auto again =
       QueueClient::Connect(context, {{{0, 2}, servers.back()->endpoint()}}, core::WhenDown::kQueue)
           .value();
@@ -260,7 +260,7 @@ TEST(DamagedCopyTest, WhatTheScrubberFindsIsMendedAtOnce) {
     Identity identity = IdentityOf(replica);
     identity.disk = group.disks[slot] = DiskId(replica);
     ASSERT_TRUE(FormatReplica(dir_of(slot), identity).ok());
-    servers.push_back(std::make_unique<Server>(context, dir_of(slot), replica));
+    servers.push_back(std::make_unique<Server>(dir_of(slot), replica));
     endpoints.push_back({{1, slot}, servers.back()->endpoint()});
   }
   const auto client = QueueClient::Connect(context, endpoints, core::WhenDown::kQueue).value();
@@ -312,7 +312,7 @@ TEST(AmnesiacTest, APutBackDirectoryIsGivenUpBeforeItTakesPart) {
     Identity identity = IdentityOf(r);
     identity.disk = group.disks[r - 1] = DiskId(r);
     ASSERT_TRUE(FormatReplica(dir_of(r), identity).ok());
-    servers.push_back(std::make_unique<Server>(context, dir_of(r), r, true));
+    servers.push_back(std::make_unique<Server>(dir_of(r), r, true));
   }
   const std::string file = root.path() + "/GRANTS";
   ASSERT_TRUE(LocalGrantStore::Create(file, core::Incarnation(1), {group}).ok());
@@ -357,7 +357,7 @@ TEST(AmnesiacTest, APutBackDirectoryIsGivenUpBeforeItTakesPart) {
     keeper.reset();
     servers.pop_back();
     change();
-    servers.push_back(std::make_unique<Server>(context, dir_of(3), 3, true));
+    servers.push_back(std::make_unique<Server>(dir_of(3), 3, true));
     keeper = start_keeper();
   };
   for (const uint8_t slot : {0, 2}) append(slot, 1, 0);

@@ -75,7 +75,7 @@ Read ReadFrom(uint64_t from, uint64_t session = 1) {
 class Running {
  public:
   explicit Running(ReplicaServerOptions options) {
-    auto opened = ReplicaServer::Open(context_, std::move(options));
+    auto opened = ReplicaServer::Open(std::move(options));
     EXPECT_TRUE(opened.ok()) << opened.status();
     server_ = std::move(opened).value();
     thread_ = std::thread([this] { server_->Run(stop_); });
@@ -205,8 +205,7 @@ TEST(ReplicaServerTest, KeepsWhatItAnsweredOverARestart) {
 TEST(ReplicaServerTest, RefusesADirectoryThatAnotherServerHas) {
   FormattedDir dir;
   Running replica(OptionsFor(dir.path()));
-  Context context;
-  auto second = ReplicaServer::Open(context, OptionsFor(dir.path()));
+  auto second = ReplicaServer::Open(OptionsFor(dir.path()));
   ASSERT_FALSE(second.ok());
   EXPECT_NE(second.status().message().find(std::to_string(::getpid())), std::string::npos)
       << second.status();
@@ -214,14 +213,12 @@ TEST(ReplicaServerTest, RefusesADirectoryThatAnotherServerHas) {
 
 TEST(ReplicaServerTest, RefusesADirectoryOfAnotherReplicaOrOfNone) {
   FormattedDir dir;
-  Context context;
   ReplicaServerOptions options = OptionsFor(dir.path());
   options.expected.replica = 2;
-  EXPECT_EQ(ReplicaServer::Open(context, options).status().code(), Code::kBadRequest);
+  EXPECT_EQ(ReplicaServer::Open(options).status().code(), Code::kBadRequest);
   TempDir empty;
-  EXPECT_EQ(ReplicaServer::Open(context, OptionsFor(empty.path())).status().code(),
-            Code::kUnavailable);
-  EXPECT_EQ(ReplicaServer::Open(context, OptionsFor(empty.path() + "/none")).status().code(),
+  EXPECT_EQ(ReplicaServer::Open(OptionsFor(empty.path())).status().code(), Code::kUnavailable);
+  EXPECT_EQ(ReplicaServer::Open(OptionsFor(empty.path() + "/none")).status().code(),
             Code::kUnavailable);
   EXPECT_FALSE(std::filesystem::exists(empty.path() + "/none"));
 }
@@ -486,8 +483,7 @@ TEST(ReplicaServerTest, StartsWithoutALostBodyAndRefusesToStartWithoutALostPromi
   std::string bytes = ReadBytes(file);
   bytes[bytes.find("three") - 20] ^= 1;
   WriteBytes(file, bytes);
-  Context context;
-  const auto opened = ReplicaServer::Open(context, options);
+  const auto opened = ReplicaServer::Open(options);
   ASSERT_EQ(opened.status().code(), Code::kCorrupt);
   EXPECT_NE(opened.status().message().find(file + " at offset"), std::string::npos);
   EXPECT_NE(opened.status().message().find("--replace"), std::string::npos) << opened.status();

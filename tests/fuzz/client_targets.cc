@@ -129,7 +129,8 @@ std::vector<std::string> ResponseSeeds() {
 void RunConnection(std::string_view bytes) {
   constexpr uint64_t kMessageBytesMax = 1000;
   core::ZmtpSession whole(kMessageBytesMax);
-  core::ZmtpSession pieces(kMessageBytesMax);
+  const bool reserves = bytes.size() % 2 == 0;
+  core::ZmtpSession pieces(kMessageBytesMax, core::ZmtpSession::kFramesMax, reserves);
   std::vector<core::ZmtpSession::Message> messages;
   std::vector<core::ZmtpSession::Message> again;
   std::string answer;
