@@ -537,8 +537,8 @@ def main():
         c.check(metric(cluster, "malformed_total") > 100, "what is no HTTP is counted")
         c.check(metric(cluster, "limited_total") >= 2, "fast clients are counted")
         region_restarts(cluster, urls, alice, bob)
-    refusals()
         cluster.run("verify", timeout=120)
+    refusals()
 
 
 main()
