@@ -244,7 +244,8 @@ void ZmtpRouter::Impl::Accept() {
     }
     if (fd < 0) continue;  // it was gone before it was taken
     const uint64_t number = ++last_number;
-    if (IsReservedDescriptor(fd) || !Watch(EPOLL_CTL_ADD, fd, number, EPOLLIN)) {
+    const bool is_spared = options.spares_descriptors && IsReservedDescriptor(fd);
+    if (is_spared || !Watch(EPOLL_CTL_ADD, fd, number, EPOLLIN)) {
       ::close(fd);
       return AcceptLater();
     }

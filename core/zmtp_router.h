@@ -1,8 +1,9 @@
 // ZmtpRouter: a ROUTER socket for very many peers, most of which say nothing for a long time: the
-// door for clients; and for a replica's few, who send much. They connect with ZeroMQ's library as to any other.
+// door for clients; and for a replica's few, who send much. They connect with ZeroMQ's library as
+// to any other.
 //
-// Not ZeroMQ's own: that one takes 28 to 84 KiB for an idle peer (docs/performance.md, "Idle
-// connections"), this one about half of one, and what it sends and receives needs no second thread.
+// Not ZeroMQ's own: that one takes 28 to 84 KiB for an idle peer (docs/gateway.md), this one
+// about half of one, and what it sends and receives needs no second thread.
 //
 // Invariants:
 //  (1) a peer's messages come in order, and go out in order, each whole or not at all
@@ -33,6 +34,8 @@ struct ZmtpRouterOptions {
   size_t frames_max = ZmtpSession::kFramesMax;  // of a message received; as message_bytes_max
   size_t turn_bytes = 16 << 10;                 // read of one peer; then it is another's turn
   bool reserves = false;                        // as ZmtpSession's
+  // Accepts nobody on the descriptors that are kept for the process's own (listen_address.h).
+  bool spares_descriptors = true;
 };
 
 class ZmtpRouter {

@@ -45,10 +45,11 @@ core::ZmtpRouterOptions SocketOptionsOf(const ReplicaServerOptions& options) {
   return {.endpoint = options.endpoint,
           .message_bytes_max = kRequestBytesMax,
           .queued_bytes_max = 2 * kPeerQueueBytesMax,
-          .held_bytes_max = 8 * kRequestBytesMax,
+          .held_bytes_max = options.peers_max * kRequestBytesMax,  // none suffers for another
           .frames_max = core::kFramesMax,
           .turn_bytes = options.batch_bytes_max,
-          .reserves = true};
+          .reserves = true,
+          .spares_descriptors = false};
 }
 
 // Nobody waits for its answer, or for what it has logged to be on disk.
@@ -137,6 +138,7 @@ class ReplicaServerOnDisk final : public ReplicaServer {
   Instant next_space_try_{};
   Instant next_tick_{};
   uint64_t disk_free_bytes_ = 0;
+  uint64_t cut_off_ = 0;                     // connections, as last counted
   std::map<StreamId, Instant> news_logged_;  // while full
   std::vector<ReplicaEffect> effects_;       // of the Step in hand
   // Records lost that the machine has not been told of yet; told even when none is named here.
@@ -328,6 +330,8 @@ void ReplicaServerOnDisk::OnTick(Instant now) {
   if (Result<uint64_t> free = core::DiskFreeBytes(options_.dir); free.ok()) {
     disk_free_bytes_ = *free;
   }
+  const uint64_t cut_off = socket_->malformed();
+  metrics_.malformed.Increment(static_cast<double>(cut_off - std::exchange(cut_off_, cut_off)));
   metrics_.disk_free_bytes.Set(static_cast<double>(disk_free_bytes_));
   metrics_.log_bytes.Set(static_cast<double>(log_->bytes()));
   metrics_.Update(replica_.stats());

@@ -373,6 +373,29 @@ TEST_F(ZmtpRouterTest, GoesOnWhenDescriptorsWereShort) {
   ::close(late);
 }
 
+// Clients of a gateway must not lock other regions out of the replicas in its process.
+TEST_F(ZmtpRouterTest, TheLastDescriptorsAreForWhoNeedNotSpareThem) {
+  for (const bool spares : {true, false}) {
+    ZmtpRouterOptions options;
+    options.spares_descriptors = spares;
+    router_ = Listen(options);
+    const int peer = ConnectBare("");
+    rlimit before = {};
+    ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
+    const int next = ::dup(peer);
+    ::close(next);
+    const rlimit one_left = {static_cast<rlim_t>(next + 1), before.rlim_max};
+    ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &one_left), 0);
+    EXPECT_TRUE(Eventually([&] {
+      router_->Receive(&peer_, &frames_);
+      return router_->connections() > 0 || IsClosed(peer);
+    }));
+    ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
+    EXPECT_EQ(router_->connections(), spares ? 0u : 1u);
+    ::close(peer);
+  }
+}
+
 TEST_F(ZmtpRouterTest, ErrorsNameTheEndpoint) {
   for (const std::string& endpoint :
        {router_->endpoint(), std::string("127.0.0.1:1"), std::string("tcp://127.0.0.1:70000"),

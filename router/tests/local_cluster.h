@@ -68,7 +68,7 @@ class LocalCluster {
     options.endpoint = config.FindRegion(region)->replicas[index].endpoint;
     options.expected = IdentityOf(region, static_cast<uint8_t>(index + 1));
     options.log.segment_bytes = config.segment_bytes;
-    auto server = Listening([&] { return quorum_queue::ReplicaServer::Open(context_, options); });
+    auto server = Listening([&] { return quorum_queue::ReplicaServer::Open(options); });
     ASSERT_TRUE(server.ok()) << server.status();
     std::shared_ptr<quorum_queue::ReplicaServer> shared = std::move(server).value();
     replicas_[{region, index}] =
