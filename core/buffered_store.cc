@@ -34,7 +34,8 @@ BufferedStore::BufferedStore(Store* store, BufferedStoreOptions options)
       // The batch that fills it may be a large one.
       waiting_(std::make_unique<StoreLayer>(options.bytes_max + options.bytes_max / 4)),
       writing_(std::make_unique<StoreLayer>(options.bytes_max + options.bytes_max / 4)),
-      read_(options.rows_read_max, options.rows_read_bytes_max) {}
+      read_(options.rows_read_max, options.rows_read_bytes_max),
+      ends_(options.rows_read_max, options.rows_read_bytes_max) {}
 
 BufferedStore::~BufferedStore() {
   if (under_way_) static_cast<void>(options_.background->Wait());
@@ -49,6 +50,8 @@ std::optional<std::string> BufferedStore::LookUp(const HashedKey& key) const {
 }
 
 std::optional<std::string> BufferedStore::Get(std::string_view key) const {
+  const std::string_view run = options_.run_of(key);
+  if (!run.empty() && ends_.IsBeyond(*this, run, key)) return std::nullopt;
   const HashedKey hashed(key);
   if (!options_.is_read_again(key)) return LookUp(hashed);
   if (const RowCache::Row* known = read_.Find(hashed)) return Copy(known->value());
@@ -78,6 +81,8 @@ Status BufferedStore::Write(const WriteBatch& batch) {
   for (const WriteBatch::Op& op : batch.ops()) {
     const HashedKey key(op.key);
     if (options_.is_read_again(op.key)) UpdateRead(key, op.value);
+    const std::string_view run = options_.run_of(op.key);
+    if (!run.empty()) ends_.Put(run, op.key);
     waiting_->Add(key, op.value, op.value.has_value() && options_.is_put_once(op.key));
   }
   return {};

@@ -23,6 +23,7 @@
 
 #include "core/background_job.h"
 #include "core/row_cache.h"
+#include "core/run_ends.h"
 #include "core/store.h"
 #include "core/store_layer.h"
 
@@ -38,6 +39,10 @@ struct BufferedStoreOptions {
   bool (*is_read_again)(std::string_view key) = [](std::string_view) { return true; };
   // Whether a key is put at most once, ever: then it leaves no trace when it is deleted in time.
   bool (*is_put_once)(std::string_view key) = [](std::string_view) { return false; };
+  // Of a key that is mostly new, and then the highest with some prefix: that prefix (run_ends.h).
+  std::string_view (*run_of)(std::string_view key) = [](std::string_view) {
+    return std::string_view();
+  };
   // Outlives the store, and is its alone; without it whoever writes waits.
   BackgroundJob* background = nullptr;
   // Instead of Write, for a store below that needs no copy of each row in a batch.
@@ -78,6 +83,7 @@ class BufferedStore : public Store {
   std::unique_ptr<StoreLayer> writing_;  // on its way to the store below, or refused by it
   bool under_way_ = false;               // in the background
   mutable RowCache read_;                // as reads see them
+  mutable RunEnds ends_;
 };
 
 }  // namespace homeport::core

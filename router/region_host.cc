@@ -124,9 +124,17 @@ bool IsReadAgain(std::string_view key) {
   return table != core::Table::kRemembered && !core::IsIntentKey(key);
 }
 
+// Each message's id is looked for at both homes, and a client counts its ids up from somewhere.
+std::string_view RunOf(std::string_view key) {
+  constexpr size_t kCountedBytes = 4;
+  if (core::TableOf(key) != core::Table::kRemembered) return {};
+  return key.substr(0, key.size() - kCountedBytes);
+}
+
 core::BufferedStoreOptions BufferOptionsOf(core::RocksStore* store, core::BackgroundJob* writer) {
   return {.is_read_again = IsReadAgain,
           .is_put_once = core::IsIntentKey,
+          .run_of = RunOf,
           .background = writer,
           .write_layer = std::bind_front(&core::RocksStore::WriteLayer, store)};
 }

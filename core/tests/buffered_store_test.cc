@@ -42,8 +42,13 @@ class Disk : public MemoryStore {
     ops += batch.ops().size();
     return MemoryStore::Write(batch);
   }
+  std::optional<std::string> Get(std::string_view key) const override {
+    ++gets;
+    return MemoryStore::Get(key);
+  }
   bool full = false;
   size_t ops = 0;
+  mutable size_t gets = 0;
 };
 
 TEST(BufferedStoreTest, WritesManyBatchesAsOne) {
@@ -111,6 +116,55 @@ TEST(BufferedStoreTest, RemembersWhatWasReadAndThatItChanged) {
     ASSERT_TRUE(store.Write(Put("old", std::to_string(round + 2))).ok());
     ASSERT_TRUE(store.Drain().ok());
   }
+}
+
+BufferedStoreOptions RunsOfTwoBytes() {
+  BufferedStoreOptions options;
+  options.is_read_again = [](std::string_view) { return false; };
+  options.run_of = [](std::string_view key) { return key.substr(0, 2); };
+  return options;
+}
+
+TEST(BufferedStoreTest, DoesNotLookBeyondTheEndOfABusyRun) {
+  Disk disk;
+  BufferedStore store(&disk, RunsOfTwoBytes());
+  for (int i = 1000; i < 2000; ++i) {
+    ASSERT_EQ(store.Get("id" + std::to_string(i)), std::nullopt);
+    ASSERT_TRUE(store.Write(Put("id" + std::to_string(i), "x")).ok());
+  }
+  EXPECT_EQ(disk.gets, RunEnds::kAsksBeforeSeek + 1u);
+}
+
+// Ends are found on the disk or in the buffer, raised, deleted, and forgotten for other runs'.
+TEST(BufferedStoreTest, FindsEveryKeyOfARunInWhateverOrderItCame) {
+  size_t spared = 0;
+  for (uint32_t seed = 1; seed <= 50; ++seed) {
+    std::mt19937 random(seed);
+    const auto key_near = [&](size_t step) {
+      const char run = static_cast<char>('a' + random() % (random() % 20 == 0 ? 9 : 2));
+      return std::string("r") + run + std::to_string(1000 + step / 8 + random() % 10);
+    };
+    Disk disk;
+    MemoryStore twin;
+    const WriteBatch before = Put(key_near(400), "of an earlier process");
+    ASSERT_TRUE(disk.Write(before).ok() && twin.Write(before).ok());
+    BufferedStoreOptions options = RunsOfTwoBytes();
+    options.bytes_max = 100 * seed;
+    options.rows_read_max = 2 + seed % 5;
+    BufferedStore store(&disk, options);
+    for (size_t step = 0; step < 1000; ++step) {
+      const WriteBatch batch = random() % 2 ? Delete(key_near(step)) : Put(key_near(step), "x");
+      ASSERT_TRUE(store.Write(batch).ok() && twin.Write(batch).ok());
+      if (seed % 2 == 0) {
+        ASSERT_TRUE(store.Drain().ok());
+      }
+      const std::string key = key_near(step);
+      const size_t gets = disk.gets;
+      ASSERT_EQ(store.Get(key), twin.Get(key)) << key << ", seed " << seed;
+      spared += seed % 2 == 0 && disk.gets == gets;
+    }
+  }
+  EXPECT_GT(spared, 100u);
 }
 
 // The dumb twin: a plain map. Keys as a region's, so that scans stay within one owner, or do not.
