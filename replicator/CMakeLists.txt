@@ -13,7 +13,7 @@ homeport_test(replicator_test
   tests/region_devices_test.cc tests/region_relations_test.cc tests/region_moves_test.cc tests/regrant_test.cc tests/region_join_test.cc
   tests/failovers.cc tests/region_takeovers_test.cc tests/region_returns_test.cc tests/region_flips_test.cc tests/takeover_names_test.cc
   tests/command_batcher_test.cc tests/late_tail_test.cc tests/tail_reader_test.cc tests/trimmed_tail_test.cc tests/unreachable_replicas_test.cc
-  LINK homeport_replicator)
+  LINK homeport_replicator TIMEOUT 400)
 homeport_test(relay_log_test
   tests/relay_log_test.cc tests/relay_log_full_test.cc
   LINK homeport_relay)

@@ -183,6 +183,7 @@ TEST(ShardPrimaryTest, FinishesAnEntryAtItsSizeAndGoesOnWithTheNext) {
 TEST(ShardPrimaryTest, TrimsInboxesNowAndThenAndAppendsNothingWhenThereIsNothing) {
   ShardBench bench;
   bench.options.messaging.device_gone_after = std::chrono::milliseconds(0);
+  bench.options.messaging.inbox_retention = std::chrono::milliseconds(0);
   bench.StartReady();
   const Uin alice = NewUser(bench, "alice");
   bench.Execute(core::SendMessage{alice, core::ClientMessageId(1), alice, false, "note"});
