@@ -25,7 +25,7 @@ homeport_library(messaging
   SCHEMAS messaging/messaging.capnp
   LINK homeport_core PkgConfig::XXHASH PkgConfig::SODIUM)
 homeport_library(io
-  files.cc load_config.cc listen_address.cc socket.cc zmtp_router.cc reconnects.cc log.cc
+  files.cc load_config.cc listen_address.cc socket.cc zmtp_tcp.cc zmtp_router.cc zmtp_dealers.cc reconnects.cc log.cc
   LINK homeport_core PkgConfig::ZMQ spdlog::spdlog Threads::Threads)
 homeport_library(os
   rocks_store.cc http.cc
@@ -34,7 +34,7 @@ homeport_test(core_test
   tests/status_test.cc tests/codec_test.cc tests/config_test.cc tests/store_test.cc
   tests/buffered_store_test.cc
   tests/text_test.cc
-  tests/files_test.cc tests/zmtp_test.cc tests/zmtp_router_test.cc tests/socket_test.cc tests/ids_test.cc tests/http_test.cc tests/log_test.cc
+  tests/files_test.cc tests/zmtp_test.cc tests/zmtp_router_test.cc tests/zmtp_dealers_test.cc tests/socket_test.cc tests/ids_test.cc tests/http_test.cc tests/log_test.cc
   SCHEMAS tests/probe.capnp
   LINK homeport_os)
 homeport_test(messaging_test

@@ -13,35 +13,42 @@
 
 namespace homeport::core {
 
-Result<sockaddr_in> ListenAddress(const std::string& endpoint) {
+std::optional<HostAndPort> SplitEndpoint(const std::string& endpoint) {
   constexpr std::string_view kTcp = "tcp://";
   const size_t colon = endpoint.rfind(':');
-  uint16_t port = 0;
+  if (!endpoint.starts_with(kTcp) || colon <= kTcp.size()) return std::nullopt;
+  HostAndPort where{endpoint.substr(kTcp.size(), colon - kTcp.size())};
   const char* end = endpoint.data() + endpoint.size();
-  const bool has_host = endpoint.starts_with(kTcp) && colon > kTcp.size();
-  const auto read = has_host ? std::from_chars(endpoint.data() + colon + 1, end, port)
-                             : std::from_chars_result{nullptr, std::errc::invalid_argument};
-  if (read.ec != std::errc() || read.ptr != end) {
+  const auto read = std::from_chars(endpoint.data() + colon + 1, end, where.port);
+  if (read.ec != std::errc() || read.ptr != end) return std::nullopt;
+  return where;
+}
+
+Result<sockaddr_in> Resolve(const HostAndPort& where) {
+  addrinfo hints = {};
+  hints.ai_family = AF_INET;
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (const int rc = getaddrinfo(where.host.c_str(), nullptr, &hints, &found); rc != 0) {
+    return Status::Io(fmt::format("the host name {} is unknown: {}", where.host, gai_strerror(rc)));
+  }
+  sockaddr_in address = {};
+  std::memcpy(&address, found->ai_addr, sizeof address);
+  freeaddrinfo(found);
+  address.sin_port = htons(where.port);
+  return address;
+}
+
+Result<sockaddr_in> ListenAddress(const std::string& endpoint) {
+  std::optional<HostAndPort> where = SplitEndpoint(endpoint);
+  if (!where.has_value()) {
     return Status::BadRequest(
         fmt::format("cannot listen on \"{}\": expected tcp://HOST:PORT", endpoint));
   }
-  const std::string host = endpoint.substr(kTcp.size(), colon - kTcp.size());
-  sockaddr_in address = {};
-  address.sin_family = AF_INET;
-  if (host != "*") {
-    addrinfo hints = {};
-    hints.ai_family = AF_INET;
-    hints.ai_socktype = SOCK_STREAM;
-    addrinfo* found = nullptr;
-    if (const int rc = getaddrinfo(host.c_str(), nullptr, &hints, &found); rc != 0) {
-      return Status::Io(fmt::format("cannot listen on {}: the host name {} is unknown: {}",
-                                    endpoint, host, gai_strerror(rc)));
-    }
-    std::memcpy(&address, found->ai_addr, sizeof address);
-    freeaddrinfo(found);
-  }
-  address.sin_port = htons(port);
-  return address;
+  if (where->host == "*") where->host = "0.0.0.0";
+  const Result<sockaddr_in> address = Resolve(*where);
+  if (address.ok()) return address;
+  return Status::Io(fmt::format("cannot listen on {}: {}", endpoint, address.status().message()));
 }
 
 std::string EndpointOf(const sockaddr_in& address) {

@@ -3,11 +3,21 @@
 
 #include <netinet/in.h>
 
+#include <optional>
 #include <string>
 
 #include "core/status.h"
 
 namespace homeport::core {
+
+struct HostAndPort {
+  std::string host;
+  uint16_t port = 0;
+};
+// nullopt: it is not "tcp://HOST:PORT".
+std::optional<HostAndPort> SplitEndpoint(const std::string& endpoint);
+// May wait for a name server. kIo: the name is unknown.
+Result<sockaddr_in> Resolve(const HostAndPort& where);
 
 // HOST: an IPv4 address or name of this machine, or "*" for all it has. PORT: 0 for any free one.
 // Errors: kBadRequest: it reads otherwise. kIo: the name is unknown.

@@ -50,6 +50,13 @@ void AppendProperty(std::string_view name, std::string_view value, std::string* 
   out->append(value);
 }
 
+void AppendReady(std::string_view socket_type, std::string* out) {
+  std::string properties;
+  AppendProperty("Socket-Type", socket_type, &properties);
+  AppendProperty("Identity", "", &properties);
+  AppendCommand("READY", properties, out);
+}
+
 bool HasSameLetters(std::string_view a, std::string_view b) {
   const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 32) : c; };
   return std::equal(a.begin(), a.end(), b.begin(), b.end(),
@@ -105,7 +112,7 @@ size_t ZmtpSession::Missing() const {
 
 size_t ZmtpSession::Take(std::string_view bytes, std::vector<Message>* messages,
                          std::string* answer) {
-  if (state_ == State::kGreeting) return TakeGreeting(bytes);
+  if (state_ == State::kGreeting) return TakeGreeting(bytes, answer);
   if (bytes.size() < 2) return 0;
   const char flags = bytes[0];
   if ((flags & ~(kMore | kLong | kCommand)) != 0) {
@@ -134,7 +141,7 @@ size_t ZmtpSession::Take(std::string_view bytes, std::vector<Message>* messages,
   return head + size;
 }
 
-size_t ZmtpSession::TakeGreeting(std::string_view bytes) {
+size_t ZmtpSession::TakeGreeting(std::string_view bytes, std::string* answer) {
   const std::string_view ours = Greeting();
   const auto differs = [&](size_t at) { return bytes.size() > at && bytes[at] != ours[at]; };
   const bool is_old = bytes.size() > 10 && static_cast<unsigned char>(bytes[10]) < 3;
@@ -148,6 +155,7 @@ size_t ZmtpSession::TakeGreeting(std::string_view bytes) {
   const bool is_open =
       bytes.substr(kMechanism, kMechanismBytes) == ours.substr(kMechanism, kMechanismBytes);
   state_ = is_open ? State::kHandshake : State::kBroken;
+  if (is_open && role_ == Role::kDealer) AppendReady("DEALER", answer);
   return kGreetingBytes;
 }
 
@@ -162,11 +170,7 @@ void ZmtpSession::TakeCommand(std::string_view body, std::string* answer) {
   if (state_ == State::kHandshake) {
     const bool is_good = name == "READY" && ReadMetadata(data);
     state_ = is_good ? State::kReady : State::kBroken;
-    if (!is_good) return;
-    std::string properties;
-    AppendProperty("Socket-Type", "ROUTER", &properties);
-    AppendProperty("Identity", "", &properties);
-    AppendCommand("READY", properties, answer);
+    if (is_good && role_ == Role::kRouter) AppendReady("ROUTER", answer);
     return;
   }
   // A time to live of 2 bytes, then up to 16 that come back. Other commands are for other sockets.
@@ -176,7 +180,7 @@ void ZmtpSession::TakeCommand(std::string_view body, std::string* answer) {
 }
 
 bool ZmtpSession::ReadMetadata(std::string_view properties) {
-  bool is_requester = false;
+  bool fits = false;
   while (!properties.empty()) {
     const size_t name_size = static_cast<unsigned char>(properties[0]);
     if (properties.size() < 1 + name_size + 4) return false;
@@ -187,13 +191,13 @@ bool ZmtpSession::ReadMetadata(std::string_view properties) {
     const std::string_view value = properties.substr(0, size);
     properties.remove_prefix(size);
     if (HasSameLetters(name, "Socket-Type")) {
-      is_requester = value == "DEALER" || value == "REQ" || value == "ROUTER";
+      fits = value == "ROUTER" || (role_ == Role::kRouter && (value == "DEALER" || value == "REQ"));
     } else if (HasSameLetters(name, "Identity")) {
       if (value.size() > kIdentityBytesMax) return false;
       identity_ = value;
     }
   }
-  return is_requester;
+  return fits;
 }
 
 void ZmtpSession::Reserve(size_t size, bool more) {

@@ -1,11 +1,11 @@
-// ZmtpSession: what a ROUTER of ZeroMQ says on one connection, without the socket.
+// ZmtpSession: what a ROUTER or a DEALER of ZeroMQ says on one connection, without the socket.
 //
 //   greeting <-> greeting (64 bytes), then READY <-> READY, then messages of frames
 //
 // ZMTP 3.0 with the NULL mechanism (rfc.zeromq.org/spec/23, and its PING of 3.1). Who speaks an
 // older one, or something else, is cut off.
 //
-// Pure; not thread safe. Why not the library's ROUTER: core/zmtp_router.h.
+// Pure; not thread safe. Why not the library's sockets: core/zmtp_router.h, core/zmtp_dealers.h.
 #pragma once
 
 #include <cstdint>
@@ -23,13 +23,17 @@ class ZmtpSession {
  public:
   using Message = std::vector<SharedBytes>;  // its frames, at least one
   static constexpr size_t kFramesMax = 16;
+  enum class Role : uint8_t { kRouter, kDealer };  // of this side; a DEALER talks to a ROUTER only
 
   // A message with more bytes in its frames, or more frames, cuts its sender off.
   // `reserves`: a frame gets all its memory when its head has come, and is not copied once more.
   // Not for very many peers that anybody may be: nine bytes of each would take so much.
   explicit ZmtpSession(uint64_t message_bytes_max, size_t frames_max = kFramesMax,
-                       bool reserves = false)
-      : message_bytes_max_(message_bytes_max), frames_max_(frames_max), reserves_(reserves) {}
+                       bool reserves = false, Role role = Role::kRouter)
+      : message_bytes_max_(message_bytes_max),
+        frames_max_(frames_max),
+        reserves_(reserves),
+        role_(role) {}
 
   // Takes what came, in any pieces. Adds whole messages to `messages` and what is to be said now to
   // `answer`. False: the connection is to be closed; what was added before holds.
@@ -57,7 +61,7 @@ class ZmtpSession {
   size_t Missing() const;
   // Takes one step from the front of `bytes`. How many bytes that took; 0: there is too little.
   size_t Take(std::string_view bytes, std::vector<Message>* messages, std::string* answer);
-  size_t TakeGreeting(std::string_view bytes);
+  size_t TakeGreeting(std::string_view bytes, std::string* answer);
   void TakeCommand(std::string_view body, std::string* answer);
   bool ReadMetadata(std::string_view properties);
   void Reserve(size_t size, bool more);
@@ -67,6 +71,7 @@ class ZmtpSession {
   const uint64_t message_bytes_max_;
   const size_t frames_max_;
   const bool reserves_;
+  const Role role_;
   bool more_after_reserved_ = false;
   State state_ = State::kGreeting;
   std::string identity_;

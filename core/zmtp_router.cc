@@ -1,10 +1,8 @@
 #include "core/zmtp_router.h"
 
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -21,6 +19,7 @@
 #include "core/files.h"
 #include "core/listen_address.h"
 #include "core/zmtp.h"
+#include "core/zmtp_tcp.h"
 
 namespace homeport::core {
 namespace {
@@ -29,74 +28,10 @@ constexpr size_t kReadBytes = 16 << 10;
 constexpr size_t kEventsPerLook = 256;
 constexpr int kAcceptedPerLook = 64;
 constexpr int kAcceptBacklog = 1024;
-constexpr size_t kPiecesPerWrite = 64;
-constexpr size_t kCopyBelowBytes = 4096;
 constexpr Duration kAcceptAgainAfter = std::chrono::milliseconds(100);
 // Between two looks for messages that do not go on.
 constexpr Duration kSweepEvery = std::chrono::seconds(1);
 constexpr uint64_t kListener = 0;  // connections count from 1
-
-// Bytes on their way to a peer.
-class SendQueue {
- public:
-  uint64_t bytes() const { return bytes_; }
-  void Add(std::string_view small) {
-    last_.append(small);
-    bytes_ += small.size();
-  }
-  void AddFrame(SharedBytes frame, bool more) {
-    const size_t before = last_.size();
-    ZmtpSession::AppendHead(frame.size(), more, &last_);
-    bytes_ += last_.size() - before;
-    if (frame.size() < kCopyBelowBytes) return Add(frame.view());
-    EndPiece();
-    bytes_ += frame.size();
-    pieces_.push_back(std::move(frame));
-  }
-  // As much as goes at once. False: the connection is lost.
-  bool WriteTo(int fd) {
-    EndPiece();
-    while (bytes_ > 0) {
-      std::array<iovec, kPiecesPerWrite> parts;
-      const size_t count = std::min(parts.size(), pieces_.size() - first_);
-      for (size_t i = 0; i < count; ++i) {
-        const std::string_view piece = pieces_[first_ + i].view().substr(i == 0 ? written_ : 0);
-        parts[i] = {const_cast<char*>(piece.data()), piece.size()};
-      }
-      msghdr message = {};
-      message.msg_iov = parts.data();
-      message.msg_iovlen = count;
-      const ssize_t sent = ::sendmsg(fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
-      if (sent < 0 && errno == EINTR) continue;
-      if (sent < 0) return errno == EAGAIN || errno == ENOBUFS;
-      Drop(static_cast<size_t>(sent));
-    }
-    return true;
-  }
-
- private:
-  void EndPiece() {
-    if (!last_.empty()) pieces_.emplace_back(std::exchange(last_, {}));
-  }
-  void Drop(size_t sent) {
-    bytes_ -= sent;
-    written_ += sent;
-    while (first_ < pieces_.size() && written_ >= pieces_[first_].size()) {
-      written_ -= pieces_[first_].size();
-      pieces_[first_++] = SharedBytes();
-    }
-    if (2 * first_ < pieces_.size()) return;
-    pieces_.erase(pieces_.begin(), pieces_.begin() + static_cast<std::ptrdiff_t>(first_));
-    first_ = 0;
-    if (pieces_.empty()) pieces_.shrink_to_fit();  // an idle peer holds nothing
-  }
-
-  std::vector<SharedBytes> pieces_;  // from first_ on
-  std::string last_;                 // what follows them
-  size_t first_ = 0;
-  size_t written_ = 0;  // of the first piece
-  uint64_t bytes_ = 0;
-};
 
 struct Connection {
   Connection(int descriptor, const ZmtpRouterOptions& options)
@@ -111,27 +46,6 @@ struct Connection {
   bool waits_for_room = false;  // the kernel takes no more
   bool is_deaf = false;         // nothing can be sent any more; what came is still to be read
 };
-
-int OrDie(int result, const char* what) {
-  CHECK(result >= 0, "descriptors of ours are known to the kernel", what, errno);
-  return result;
-}
-
-void SetOption(int fd, int level, int name, int value) {
-  OrDie(::setsockopt(fd, level, name, &value, sizeof value), "setsockopt");
-}
-
-// Connections take these from their listener. As core/socket.cc: a machine that vanished without a
-// word is noticed after about 15 seconds; so is a peer that takes nothing for as long.
-void SetOptions(int listener) {
-  SetOption(listener, SOL_SOCKET, SO_REUSEADDR, 1);
-  SetOption(listener, SOL_SOCKET, SO_KEEPALIVE, 1);
-  SetOption(listener, IPPROTO_TCP, TCP_KEEPIDLE, 6);
-  SetOption(listener, IPPROTO_TCP, TCP_KEEPINTVL, 3);
-  SetOption(listener, IPPROTO_TCP, TCP_KEEPCNT, 3);
-  SetOption(listener, IPPROTO_TCP, TCP_USER_TIMEOUT, 15000);
-  SetOption(listener, IPPROTO_TCP, TCP_NODELAY, 1);
-}
 
 }  // namespace
 
@@ -333,9 +247,7 @@ bool ZmtpRouter::Impl::Send(const PeerId& peer, Frames frames, uint64_t peer_byt
   for (const SharedBytes& frame : frames) size += frame.size();
   if (size > kAlwaysBytes && queued_bytes + size > 2 * options.queued_bytes_max) return false;
   const uint64_t before = connection.queue.bytes();
-  for (size_t i = 0; i < frames.size(); ++i) {
-    connection.queue.AddFrame(std::move(frames[i]), i + 1 < frames.size());
-  }
+  connection.queue.AddMessage(std::move(frames));
   queued_bytes += connection.queue.bytes() - before;
   FlushLater(found->second, connection);
   return true;
@@ -422,7 +334,9 @@ Result<std::unique_ptr<ZmtpRouter>> ZmtpRouter::Listen(ZmtpRouterOptions options
   ASSIGN_OR_RETURN(sockaddr_in address, ListenAddress(options.endpoint));
   const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return CannotListen(options.endpoint, errno);
-  SetOptions(fd);
+  const int on = 1;
+  OrDie(::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on), "setsockopt");
+  SetTcpOptions(fd);  // connections take them from their listener
   socklen_t size = sizeof address;
   auto* const raw = reinterpret_cast<sockaddr*>(&address);
   if (::bind(fd, raw, size) != 0 || ::listen(fd, kAcceptBacklog) != 0) {

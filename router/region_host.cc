@@ -518,7 +518,6 @@ void RegionHostImpl::TakeKeeperNews(Instant now) {
 void RegionHostImpl::Take(Instant now, quorum_queue::Regrouped& news) {
   Status set = groups_.Changed(now, std::move(news));
   if (set.ok()) set = queues_.SetOwn(groups_.endpoints());
-  WaitForAll();
   if (!set.ok() && why_stop_.ok()) why_stop_ = set;
 }
 
@@ -532,8 +531,6 @@ void RegionHostImpl::TakeNeighbourNews(Instant now) {
   for (const auto& [uin, is_nobody] : queues_.TakeWords()) {
     gateway_.OnWord(now, uin, is_nobody, &output_);
   }
-  if (changed.empty()) return;
-  WaitForAll();
   for (replicator::ReplicasChanged& one : changed) Step(now, std::move(one));
 }
 
@@ -607,6 +604,7 @@ void RegionHostImpl::CarryOut() {
       std::visit([this](auto& one) { Do(one); }, effect);
     }
   }
+  queues_.Flush(SteadyNow());
 }
 
 void RegionHostImpl::Do(replicator::SendToQueue& effect) {

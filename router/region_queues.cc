@@ -1,9 +1,10 @@
 #include "router/region_queues.h"
 
+#include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
-#include "core/check.h"
 #include "core/log.h"
 #include "router/region_directory.h"
 
@@ -16,55 +17,81 @@ using quorum_queue::QueueClient;
 
 namespace {
 
-// What one turn takes from one region's replicas before the others have their turn.
-constexpr int kAnswersPerTurn = 500;
+// What one turn takes before clients have their turn.
+constexpr int kAnswersPerTurn = 1000;
+
+constexpr core::ZmtpDealersOptions kSocketOptions = {
+    .message_bytes_max = 2 * quorum_queue::kFrameBytesMax, .frames_max = core::kFramesMax};
+
+// A link says which replica it leads to: the region, and in the lowest byte the replica's number.
+core::ZmtpDealers::Link LinkOf(Incarnation region, uint8_t replica) {
+  return uint64_t{region.value()} << 8 | replica;
+}
+Incarnation RegionOf(core::ZmtpDealers::Link link) {
+  return Incarnation(link >> 8);
+}
 
 }  // namespace
 
 RegionQueues::RegionQueues(const core::ClusterConfig* config, Incarnation self)
-    : config_(config), self_(self), neighbours_(*config, self) {}
+    : config_(config), self_(self), neighbours_(*config, self), sockets_(kSocketOptions) {}
 
 Status RegionQueues::Connect(core::Context& context, const std::vector<quorum_queue::Group>& own) {
   RETURN_IF_ERROR(neighbours_.Connect(context));
   for (const core::RegionConfig& region : config_->regions) {
     const bool is_own = region.incarnation == self_;
     ASSIGN_OR_RETURN(auto endpoints, EndpointsOf(region, is_own ? own : ConfiguredGroups(region)));
-    if (!is_own) SeeFromHere(&endpoints);
-    auto& client = clients_[region.incarnation];
-    ASSIGN_OR_RETURN(client, QueueClient::Connect(context, endpoints));
+    RETURN_IF_ERROR(Set(region.incarnation, endpoints));
   }
   return {};
 }
 
 Status RegionQueues::SetOwn(const std::vector<QueueClient::Endpoint>& endpoints) {
-  return clients_.at(self_)->Set(endpoints);
+  return Set(self_, endpoints);
 }
 
-void RegionQueues::AddTo(core::Poller* poller) const {
+Status RegionQueues::Set(Incarnation region, const std::vector<QueueClient::Endpoint>& endpoints) {
+  const std::string& own = config_->FindRegion(self_)->name;
+  std::map<core::ZmtpDealers::Link, std::string> wanted;
+  for (const auto& [slot, endpoint] : endpoints) {
+    const uint8_t replica = quorum_queue::NumberOf(quorum_queue::GroupId(slot.group), slot.slot);
+    // Those of other regions as this one reaches them ([[path]]).
+    wanted[LinkOf(region, replica)] = region == self_ ? endpoint : config_->SeenFrom(own, endpoint);
+  }
+  for (const core::ZmtpDealers::Link link : sockets_.links()) {
+    if (RegionOf(link) == region && !wanted.contains(link)) sockets_.Disconnect(link);
+  }
+  for (const auto& [link, endpoint] : wanted) RETURN_IF_ERROR(sockets_.Connect(link, endpoint));
+  return {};
+}
+
+void RegionQueues::AddTo(core::Poller* poller) {
   neighbours_.AddTo(poller);
-  for (const auto& [region, client] : clients_) client->AddTo(poller);
+  poller->Add(sockets_.pollable());
 }
 
 bool RegionQueues::Send(const replicator::SendToQueue& effect) {
-  const auto client = clients_.find(effect.region);
-  CHECK(client != clients_.end(), "a region of the cluster is sent to", effect.region);
-  const quorum_queue::ReplicaSlot to = {
-      static_cast<uint16_t>(quorum_queue::GroupOf(effect.replica).value()),
-      static_cast<uint8_t>(effect.replica % 3)};
-  if (client->second->Send(to, effect.request)) return true;
-  ++sends_dropped_;
-  return false;
+  const bool sent = sockets_.Send(LinkOf(effect.region, effect.replica),
+                                  quorum_queue::EncodeRequest(effect.request));
+  if (!sent) ++sends_dropped_;
+  return sent;
 }
 
 void RegionQueues::Receive(const std::function<void(replicator::QueueAnswer)>& take) {
-  quorum_queue::ReplicaSlot from;
-  quorum_queue::ReplicaAnswer answer;
-  for (auto& [region, client] : clients_) {
-    for (int i = 0; i < kAnswersPerTurn && client->Receive(&from, &answer); ++i) {
-      const uint8_t number = quorum_queue::NumberOf(quorum_queue::GroupId(from.group), from.slot);
-      take({region, number, std::move(answer)});
+  core::ZmtpDealers::Link link = 0;
+  core::Frames frames;
+  for (int i = 0; i < kAnswersPerTurn && sockets_.Receive(&link, &frames); ++i) {
+    core::Result<quorum_queue::ReplicaAnswer> answer = quorum_queue::DecodeAnswer(frames);
+    if (answer.ok()) {
+      take({RegionOf(link), static_cast<uint8_t>(link), std::move(answer).value()});
+    } else {
+      ++undecoded_;
     }
   }
+}
+
+Instant RegionQueues::NextDeadline() const {
+  return std::min(neighbours_.NextDeadline(), sockets_.NextDeadline());
 }
 
 std::vector<replicator::ReplicasChanged> RegionQueues::FindChanged(Instant now) {
@@ -78,25 +105,13 @@ std::vector<replicator::ReplicasChanged> RegionQueues::FindChanged(Instant now) 
         endpoints.push_back({{static_cast<uint16_t>(group.id), slot}, group.endpoints[slot]});
       }
     }
-    SeeFromHere(&endpoints);
-    const Status set = clients_.at(news.region)->Set(endpoints);
+    const Status set = Set(news.region, endpoints);
     core::LogInfo("neighbour_groups", {{"region", config_->FindRegion(news.region)->name},
                                        {"groups", std::to_string(ids.size())},
                                        {"connected", set.ok() ? "yes" : set.message()}});
     changed.push_back({news.region, replicator::RegionReplicas(std::move(ids))});
   }
   return changed;
-}
-
-void RegionQueues::SeeFromHere(std::vector<QueueClient::Endpoint>* endpoints) const {
-  const std::string& own = config_->FindRegion(self_)->name;
-  for (QueueClient::Endpoint& one : *endpoints) one.endpoint = config_->SeenFrom(own, one.endpoint);
-}
-
-uint64_t RegionQueues::malformed() const {
-  uint64_t malformed = 0;
-  for (const auto& [region, client] : clients_) malformed += client->malformed();
-  return malformed;
 }
 
 std::vector<quorum_queue::Group> ConfiguredGroups(const core::RegionConfig& region) {

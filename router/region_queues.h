@@ -8,13 +8,12 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
-#include <memory>
 #include <vector>
 
 #include "core/config.h"
 #include "core/socket.h"
 #include "core/time.h"
+#include "core/zmtp_dealers.h"
 #include "quorum_queue/queue_endpoint.h"
 #include "replicator/region.h"
 #include "router/neighbours.h"
@@ -27,39 +26,43 @@ class RegionQueues {
   RegionQueues(const core::ClusterConfig* config, core::Incarnation self);
   // `own`: the groups of the own region.
   core::Status Connect(core::Context& context, const std::vector<quorum_queue::Group>& own);
-  // From now on the own replicas are there. AddTo must be called for a new poller.
+  // From now on the own replicas are there.
   core::Status SetOwn(const std::vector<quorum_queue::QueueClient::Endpoint>& endpoints);
-  void AddTo(core::Poller* poller) const;
+  void AddTo(core::Poller* poller);
 
-  // False when it was dropped: there is no connection, or its queue is full.
+  // Goes out with the next Flush. False when it was dropped: there is no connection, or its queue is full.
   bool Send(const replicator::SendToQueue& effect);
-  // Some of the answers that wait, of each region so many at most.
+  // To be called in each turn, and at NextDeadline().
+  void Flush(core::Instant now) { sockets_.Flush(now); }
+  // Some of the answers that wait.
   void Receive(const std::function<void(replicator::QueueAnswer)>& take);
-  // Those of other regions that are elsewhere now. When there are any, AddTo must be called for a
-  // new poller.
+  // Those of other regions that are elsewhere now.
   std::vector<replicator::ReplicasChanged> FindChanged(core::Instant now);
   std::vector<RegionReport> TakeReports() { return neighbours_.TakeReports(); }
   // Whether there is a user whom another region must know; neighbours.h.
   void Inquire(core::Incarnation region, core::Uin uin) { neighbours_.Inquire(region, uin); }
   std::vector<Neighbours::Word> TakeWords() { return neighbours_.TakeWords(); }
-  core::Instant NextDeadline() const { return neighbours_.NextDeadline(); }
+  core::Instant NextDeadline() const;
   // Since when the gateway of another region says nothing.
   core::Duration SilenceOf(core::Incarnation region, core::Instant now) const {
     return neighbours_.SilenceOf(region, now);
   }
 
   uint64_t sends_dropped() const { return sends_dropped_; }
-  uint64_t malformed() const;
+  uint64_t malformed() const { return undecoded_ + sockets_.malformed(); }
 
  private:
-  // Other regions' replicas as this region reaches them ([[path]]).
-  void SeeFromHere(std::vector<quorum_queue::QueueClient::Endpoint>* endpoints) const;
+  // From now on the replicas of `region` are there. Connections that stay are not touched. After an
+  // error some are missing.
+  core::Status Set(core::Incarnation region,
+                   const std::vector<quorum_queue::QueueClient::Endpoint>& endpoints);
 
   const core::ClusterConfig* config_;
   const core::Incarnation self_;
   Neighbours neighbours_;
-  std::map<core::Incarnation, std::unique_ptr<quorum_queue::QueueClient>> clients_;
+  core::ZmtpDealers sockets_;
   uint64_t sends_dropped_ = 0;
+  uint64_t undecoded_ = 0;
 };
 
 // The groups of a region as far as its configuration knows: ids alone.
