@@ -16,6 +16,8 @@ namespace {
 
 constexpr core::Duration kAskAgainAfter = std::chrono::seconds(1);  // when held nowhere
 constexpr core::Duration kTryNearestAfter = std::chrono::seconds(30);
+// When it was left for want of a connection, which may be the last of three to stand; doubling.
+constexpr core::Duration kTryUnconnectedAfter = std::chrono::milliseconds(250);
 // So long a silent replica may still turn out to have what the others have not.
 constexpr core::Duration kPatience = std::chrono::seconds(10);
 // What was not sent is sent again then, as a connection may be about to stand; after that the next
@@ -96,6 +98,7 @@ struct Reader::Impl {
   // A session at the nearest replica, while another serves us.
   std::optional<uint64_t> nearest_session;
   std::optional<Instant> try_nearest_at;
+  core::Duration try_nearest_after = kTryNearestAfter;
 
   Instant now{};
   std::vector<ReaderEffect>* effects = nullptr;
@@ -127,8 +130,9 @@ void Reader::Impl::StartSession(uint8_t at) {
   if (replica == 0) {
     try_nearest_at.reset();
     nearest_session.reset();
+    try_nearest_after = kTryNearestAfter;
   } else if (!try_nearest_at) {
-    try_nearest_at = now + kTryNearestAfter;
+    try_nearest_at = now + try_nearest_after;
   }
   Renew();
 }
@@ -301,11 +305,13 @@ void Reader::Impl::OnSilence() {
   trimmed &= ~bit;
   if ((lacking | trimmed) == 0) ForgetMissing();
   if (unsent == 0) window.OnSilence();  // else nothing is on its way
+  if (unsent > 0 && replica == 0) try_nearest_after = kTryUnconnectedAfter;
   GoToNext();
 }
 
 void Reader::Impl::TryNearest() {
-  try_nearest_at = now + kTryNearestAfter;
+  try_nearest_after = std::min(2 * try_nearest_after, kTryNearestAfter);
+  try_nearest_at = now + try_nearest_after;
   nearest_session = ++last_session;
   // Credit for one answer: it is only to show that it lives and has what comes next.
   AskReplica(0, *nearest_session, 1);

@@ -361,6 +361,25 @@ TEST_F(ReaderTest, AReplicaThatCannotBeReachedIsLeftSoon) {
   EXPECT_EQ(delivered, Seqs{1});
 }
 
+// Only the nearest is told at once of commits that another region waits for.
+TEST_F(ReaderTest, TheNearestIsSoonAskedAgainWhenItsConnectionWasOnlyLate) {
+  Start();
+  NotSent();
+  TickAt(20);
+  NotSent();
+  ASSERT_EQ(reads.back().replica, 1);
+  std::vector<int64_t> tried_at;
+  for (size_t seen = reads.size() - 1; now_ms < 70'000; TickAt(now_ms + 10)) {
+    for (; seen < reads.size(); ++seen) {
+      ReadAnswer idle = Answer(ReadOutcome::kIdle, 1);
+      idle.session = reads[seen].read.session;
+      if (reads[seen].replica == 0) tried_at.push_back(now_ms - 20);
+      if (reads[seen].replica == 1) Step(ReadAnswerReceived{1, std::move(idle)});
+    }
+  }
+  EXPECT_EQ(tried_at, (std::vector<int64_t>{250, 750, 1750, 3750, 7750, 15750, 31750, 61750}));
+}
+
 TEST_F(ReaderTest, AskedAgainAReplicaThatAnswersIsKept) {
   Start();
   NotSent();
