@@ -27,7 +27,7 @@ using Link = ZmtpDealers::Link;
 
 constexpr size_t kReadBytes = 16 << 10;
 constexpr int kEventsPerLook = 64;
-constexpr Duration kResolvedLookedAtEvery = std::chrono::milliseconds(2);
+constexpr Duration kResolvedLookedAtEvery = std::chrono::milliseconds(10);
 
 // One try to reach a peer, and all that is said if it succeeds.
 struct Connection {
@@ -165,7 +165,10 @@ void ZmtpDealers::Impl::Look() {
   for (const epoll_event& event : std::span(events).first(OrDie(count, "epoll_wait"))) {
     const Link link = event.data.u64;
     Peer& peer = peers.at(link);
-    peer.connection->is_connected = true;  // or it has failed, which Read finds
+    if ((event.events & (EPOLLERR | EPOLLHUP)) == 0) {
+      peer.connection->is_connected = true;
+      peer.retry_after = kRetryAfter;
+    }
     if ((event.events & EPOLLOUT) != 0) Write(link, *peer.connection);
     if ((event.events & ~uint32_t{EPOLLOUT}) != 0) Read(link, peer);
   }
@@ -189,7 +192,6 @@ void ZmtpDealers::Impl::Read(Link link, Peer& peer) {
       return Close(peer);
     }
     if (connection.queue.bytes() < options.queued_bytes_max) connection.queue.Add(answer);
-    if (peer.is_up()) peer.retry_after = kRetryAfter;
     if (size < into.size()) return;  // that was all
     read += size;
   }
@@ -197,7 +199,8 @@ void ZmtpDealers::Impl::Read(Link link, Peer& peer) {
 
 void ZmtpDealers::Impl::Write(Link link, Connection& connection) const {
   if (!connection.queue.WriteTo(connection.fd)) {
-    connection.is_deaf = true;  // Read finds the end
+    connection.is_deaf = true;
+    ::shutdown(connection.fd, SHUT_RDWR);  // Read finds the end
     connection.queue = {};
   }
   const bool waits = connection.queue.bytes() > 0;

@@ -32,14 +32,14 @@ struct ZmtpDealersOptions {
   uint64_t message_bytes_max = 256 << 10;       // received; with more the connection is ended
   size_t frames_max = ZmtpSession::kFramesMax;  // likewise
   uint64_t queued_bytes_max = 1ull << 30;       // of one link, sent and not yet taken
-  size_t turn_bytes = 4 << 20;                  // read of one link; then it is another's turn
+  size_t turn_bytes = 1 << 20;                  // read of one link; then it is another's turn
 };
 
 class ZmtpDealers {
  public:
   using Link = uint64_t;  // any number that the owner chooses
 
-  // After a loss, and twice as long after each try that fails.
+  // After a loss, and twice as long after each try that nobody accepts.
   static constexpr Duration kRetryAfter = std::chrono::milliseconds(20);
   static constexpr Duration kRetryAfterMax = std::chrono::milliseconds(500);
   static constexpr Duration kConnectWithin = std::chrono::seconds(3);
@@ -55,7 +55,7 @@ class ZmtpDealers {
   void Disconnect(Link link);
   std::vector<Link> links() const;
 
-  // Next message if one came. False when none.
+  // Next message if one came. False when none, and after one turn of each link: a loop of it ends.
   bool Receive(Link* link, Frames* frames);
   // Goes out with the next Flush. False, and dropped: there is no such link, it is not up, or
   // queued_bytes_max wait. REQUIRES: 1 .. kFramesMax frames.

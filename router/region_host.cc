@@ -621,6 +621,7 @@ void RegionHostImpl::Do(replicator::LoadRelay& effect) {
   directory_.relay->Load(effect.stream, effect.from, kRelayLoadBytes);
 }
 void RegionHostImpl::Do(replicator::FlushStore&) {
+  queues_.Flush(SteadyNow());  // not only when the rows are written
   if (DrainRows()) return flusher_.Flush();
   metrics_.ObserveFlush(0, false);
   flush_end_ = FlushEnd::kFailed;

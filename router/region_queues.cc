@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "core/clock.h"
 #include "core/log.h"
 #include "router/region_directory.h"
 
@@ -17,8 +18,7 @@ using quorum_queue::QueueClient;
 
 namespace {
 
-// What one turn takes before clients have their turn.
-constexpr int kAnswersPerTurn = 1000;
+constexpr core::Duration kConnectionsAwaitedFor = std::chrono::milliseconds(15);
 
 constexpr core::ZmtpDealersOptions kSocketOptions = {
     .message_bytes_max = 2 * quorum_queue::kFrameBytesMax, .frames_max = core::kFramesMax};
@@ -43,7 +43,21 @@ Status RegionQueues::Connect(core::Context& context, const std::vector<quorum_qu
     ASSIGN_OR_RETURN(auto endpoints, EndpointsOf(region, is_own ? own : ConfiguredGroups(region)));
     RETURN_IF_ERROR(Set(region.incarnation, endpoints));
   }
+  AwaitConnections();
   return {};
+}
+
+void RegionQueues::AwaitConnections() {
+  core::Poller poller;
+  poller.AddFd(sockets_.pollable()->fd);
+  Instant now = core::SteadyNow();
+  for (const Instant end = now + kConnectionsAwaitedFor; now < end; now = core::SteadyNow()) {
+    Receive([](const replicator::QueueAnswer&) {});  // nothing was asked yet
+    sockets_.Flush(now);
+    if (sockets_.NextDeadline() == Instant::max()) return;
+    const core::Duration wait = std::min(end, sockets_.NextDeadline()) - now;
+    poller.Wait(std::chrono::ceil<std::chrono::microseconds>(wait).count());
+  }
 }
 
 Status RegionQueues::SetOwn(const std::vector<QueueClient::Endpoint>& endpoints) {
@@ -80,7 +94,7 @@ bool RegionQueues::Send(const replicator::SendToQueue& effect) {
 void RegionQueues::Receive(const std::function<void(replicator::QueueAnswer)>& take) {
   core::ZmtpDealers::Link link = 0;
   core::Frames frames;
-  for (int i = 0; i < kAnswersPerTurn && sockets_.Receive(&link, &frames); ++i) {
+  while (sockets_.Receive(&link, &frames)) {
     core::Result<quorum_queue::ReplicaAnswer> answer = quorum_queue::DecodeAnswer(frames);
     if (answer.ok()) {
       take({RegionOf(link), static_cast<uint8_t>(link), std::move(answer).value()});

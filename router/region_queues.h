@@ -24,7 +24,8 @@ class RegionQueues {
  public:
   // `config` outlives it.
   RegionQueues(const core::ClusterConfig* config, core::Incarnation self);
-  // `own`: the groups of the own region.
+  // `own`: the groups of the own region. Waits a moment for replicas that are near: a writer whose
+  // first request is dropped waits longer.
   core::Status Connect(core::Context& context, const std::vector<quorum_queue::Group>& own);
   // From now on the own replicas are there.
   core::Status SetOwn(const std::vector<quorum_queue::QueueClient::Endpoint>& endpoints);
@@ -34,7 +35,7 @@ class RegionQueues {
   bool Send(const replicator::SendToQueue& effect);
   // To be called in each turn, and at NextDeadline().
   void Flush(core::Instant now) { sockets_.Flush(now); }
-  // Some of the answers that wait.
+  // Answers that wait, up to a limit for each replica.
   void Receive(const std::function<void(replicator::QueueAnswer)>& take);
   // Those of other regions that are elsewhere now.
   std::vector<replicator::ReplicasChanged> FindChanged(core::Instant now);
@@ -52,6 +53,7 @@ class RegionQueues {
   uint64_t malformed() const { return undecoded_ + sockets_.malformed(); }
 
  private:
+  void AwaitConnections();
   // From now on the replicas of `region` are there. Connections that stay are not touched. After an
   // error some are missing.
   core::Status Set(core::Incarnation region,
