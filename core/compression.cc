@@ -10,8 +10,10 @@
 namespace homeport::core {
 namespace {
 
-// Fast: it runs on the busiest threads, between a disk and the wide-area network.
-constexpr int kLevel = 1;
+// Fast both: it runs on the busiest threads, between a disk and the wide-area network.
+int LevelOf(Effort effort) {
+  return effort == Effort::kLeast ? -1 : 1;
+}
 
 struct Free {
   void operator()(ZSTD_CCtx* context) const { ZSTD_freeCCtx(context); }
@@ -20,12 +22,12 @@ struct Free {
 
 }  // namespace
 
-std::string Compress(std::string_view bytes) {
+std::string Compress(std::string_view bytes, Effort effort) {
   // A context costs more to make than a small body to compress.
   static thread_local std::unique_ptr<ZSTD_CCtx, Free> context(ZSTD_createCCtx());
   std::string out(ZSTD_compressBound(bytes.size()), '\0');
-  const size_t size =
-      ZSTD_compressCCtx(context.get(), out.data(), out.size(), bytes.data(), bytes.size(), kLevel);
+  const size_t size = ZSTD_compressCCtx(context.get(), out.data(), out.size(), bytes.data(),
+                                        bytes.size(), LevelOf(effort));
   CHECK(!ZSTD_isError(size), "zstd compresses anything into its own bound",
         ZSTD_getErrorName(size));
   out.resize(size);

@@ -7,7 +7,7 @@
 namespace homeport::core {
 
 std::string PackEntry(std::string_view entry) {
-  return Compress(entry);
+  return Compress(entry, Effort::kLeast);
 }
 
 uint64_t EntryBytes(std::string_view payload) {

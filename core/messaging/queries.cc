@@ -2,6 +2,7 @@
 
 #include "core/config.h"
 #include "core/messaging/keys.h"
+#include "core/messaging/row_codec.h"
 #include "core/messaging/rows.h"
 #include "core/messaging/takeovers.h"
 
@@ -10,6 +11,14 @@ namespace {
 
 std::string After(const std::string& key) {
   return key + '\0';
+}
+
+// Of an account, whose name and profile two lookups for each message need not copy.
+std::optional<HomeOf> DecodeHome(std::string_view bytes) {
+  return DecodeValue<wire::Account, HomeOf>(bytes, [](auto in, HomeOf* out) -> Status {
+    *out = {Incarnation(in.getHome()), {in.getTakeover(), in.getMove()}, true, in.getAdopted()};
+    return {};
+  });
 }
 
 // Where a page of a list ends: asked at each row whether it ends before it.
@@ -52,10 +61,14 @@ std::optional<Uin> FindName(const StoreView& store, uint16_t shards, AccountKind
 }
 
 HomeOf FindHome(const StoreView& store, uint16_t shards, Uin uin) {
-  const std::optional<AccountInfo> account = FindAccount(store, shards, uin);
-  if (!account.has_value()) {
-    return ActingBy(store, ShardOf(uin, shards)).HomeNow({BirthIncarnation(uin), {}, false});
-  }
+  const ShardId shard = ShardOf(uin, shards);
+  const Takeovers takeovers = ActingBy(store, shard);
+  const auto bytes = ReadLive(store, AccountKey(shard, uin));
+  const std::optional<HomeOf> recorded = bytes.has_value() ? DecodeHome(*bytes) : std::nullopt;
+  if (recorded.has_value() && !takeovers.IsDead(recorded->home)) return *recorded;
+  std::optional<AccountInfo> account = recorded.has_value() ? DecodeAccount(*bytes) : std::nullopt;
+  if (!account.has_value()) return takeovers.HomeNow({BirthIncarnation(uin), {}, false});
+  ResolveHome(store, takeovers, &*account);
   return {account->home, account->epoch, true, account->adopted};
 }
 
