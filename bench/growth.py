@@ -1,23 +1,33 @@
 #!/usr/bin/env python3
-"""Messages a second while the store grows: `bench/growth.py [MESSAGES [REGIONS]]`, with HOMEPORT_BIN=build/bin.
+"""Speed by what is stored: `bench/growth.py [MESSAGES [REGIONS]]`, with HOMEPORT_BIN=build/bin.
 
-One-to-one messages inside sh at full speed, until MESSAGES (10 million) are stored; no compaction is waited for. The other
-REGIONS (`sh,hk`; default: none) replay them on the same processors. What each round's warm-up stores is not counted.
+One-to-one messages inside sh at full speed, until MESSAGES (10 million) are stored. The other REGIONS (`sh,hk`; default:
+none) replay them on the same processors. What warm-ups and comparisons store is not counted. Two tables:
 
-The clients do the same for a message whatever is stored: their time for one tells how fast the machine was in that round.
+- while it grows: each round, with the compaction that it causes. The clients do the same for a message whatever is
+  stored, so their time for one tells how fast the machine was in that round.
+- at rest: at each power of ten, when compaction has ended, it takes turns with a new cluster of 10,000 messages. Both
+  meet the same machine, so their ratio holds even where the figures do not.
 """
 
 import glob
 import os
 import resource
+import statistics
 import sys
+import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "tests", "e2e"))
 
 import cluster as c  # noqa: E402
 
-SECONDS = 20
+ROUND_SECONDS_MAX = 20
+TURNS = 5
+TURN_SECONDS = 2
+FEW = 10_000
+FULL_SPEED = ("--inflight", 4096, "--senders", 256)
+NOTIFIED = ("--rate", 1000, "--notified")
 
 
 def ticks(pid, thread=""):
@@ -36,20 +46,68 @@ def clients_seconds():
     return usage.ru_utime + usage.ru_stime
 
 
+def bench(cluster, seconds, *options):
+    return cluster.json("bench", "messages", "--seconds", seconds, "--from", "sh", "--to", "sh", *options)["runs"][0]
+
+
+def grow(cluster, stored, goal):
+    """Returns how many are stored then."""
+    daemon = cluster.find("region", "sh")["pid"]
+    rate = 50_000
+    while stored < goal:
+        spent, compacting, clients = ticks(daemon), ticks(daemon, "rocksdb:low"), clients_seconds()
+        run = bench(cluster, min(ROUND_SECONDS_MAX, 2 + (goal - stored) // rate), *FULL_SPEED)
+        share = (ticks(daemon, "rocksdb:low") - compacting) / (ticks(daemon) - spent)
+        clients_us = (clients_seconds() - clients) * 1e6 / run["messages"]
+        rate = round(run["messages_per_s"])
+        print(f"{stored:13,}  {rate:10,}  {clients_us:21.1f}  {share:10.0%}", flush=True)
+        stored += run["messages"]
+    return stored
+
+
+def rest(cluster):
+    daemon = cluster.find("region", "sh")["pid"]
+
+    def is_idle():
+        before = ticks(daemon, "rocksdb:")
+        time.sleep(0.5)
+        return ticks(daemon, "rocksdb:") == before
+
+    c.wait_for("compaction ends", is_idle, seconds=600)
+
+
+def compare(grown, regions):
+    """Medians of the turns: for the latency, then the rate, that of the new cluster, of the grown one, and the ratio."""
+    figures = []
+    with c.Cluster(regions=regions) as new:
+        bench(new, 1, "--rate", FEW)
+        for options, figure in ((NOTIFIED, "notified_p50_us"), (FULL_SPEED, "messages_per_s")):
+            turns = []
+            for _ in range(TURNS):
+                rest(grown)
+                before = bench(new, TURN_SECONDS, *options)[figure]
+                rest(new)
+                now = bench(grown, TURN_SECONDS, *options)[figure]
+                turns.append((before, now, now / before))
+            figures += map(statistics.median, zip(*turns))
+    return figures
+
+
 def main():
     messages = int(sys.argv[1]) if len(sys.argv) > 1 else 10_000_000
-    with c.Cluster(regions=sys.argv[2] if len(sys.argv) > 2 else "sh") as cluster:
-        daemon = cluster.find("region", "sh")["pid"]
+    regions = sys.argv[2] if len(sys.argv) > 2 else "sh"
+    at_rest = []
+    with c.Cluster(regions=regions) as cluster:
         print("STORED BEFORE  MESSAGES/S  CLIENTS' US A MESSAGE  COMPACTION, OF THE DAEMON'S TIME")
         stored = 0
+        goal = 10 * FEW
         while stored < messages:
-            spent, compacting, clients = ticks(daemon), ticks(daemon, "rocksdb:low"), clients_seconds()
-            run = cluster.json("bench", "messages", "--seconds", SECONDS, "--inflight", 4096, "--senders", 256,
-                               "--from", "sh", "--to", "sh")["runs"][0]
-            share = (ticks(daemon, "rocksdb:low") - compacting) / (ticks(daemon) - spent)
-            clients_us = (clients_seconds() - clients) * 1e6 / run["messages"]
-            print(f"{stored:13,}  {run['messages_per_s']:10,.0f}  {clients_us:21.1f}  {share:10.0%}", flush=True)
-            stored += run["messages"]
+            stored = grow(cluster, stored, min(goal, messages))
+            at_rest.append((stored, *compare(cluster, regions)))
+            goal *= 10
+    print("\n       STORED  NOTIFIED US: NEW   GROWN  RATIO  MESSAGES/S: NEW   GROWN  RATIO")
+    for row in at_rest:
+        print("{:13,}  {:16,.0f}  {:6,.0f}  {:5.2f}  {:15,.0f}  {:6,.0f}  {:5.2f}".format(*row))
 
 
 main()
