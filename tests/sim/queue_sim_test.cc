@@ -101,9 +101,13 @@ TEST_P(PlantedBugTest, IsSeen) {
     if (!result.violation) continue;
     std::printf("seed %lu: %s\n", seed, result.violation->c_str());
     const std::string word = result.violation->substr(0, result.violation->find(':'));
-    EXPECT_NE(GetParam().seen_as.find(word), std::string::npos) << *result.violation;
     EXPECT_FALSE(result.last_events.empty());
-    return;
+    if (GetParam().seen_as.find(word) != std::string::npos) return;
+    // Another checker was first. That does not count, but must be the bug's doing as well.
+    const PlantedBug harmless = {
+        .name = "harmless", .what = "", .seen_as = "", .options = GetParam().options};
+    options.bug = &harmless;
+    ASSERT_EQ(RunQueueSim(options).violation, std::nullopt) << "seed " << seed;
   }
   FAIL() << "not seen in " << kSeedsMax << " seeds";
 }
