@@ -3,8 +3,10 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(HOMEPORT_IRC_LOGS "${CMAKE_SOURCE_DIR}/../shared/data/ubuntu-irc" CACHE PATH
     "Real chat logs; tests that need them skip when they are not there")
 
+# One at a time, and first (COST), so that unit tests run beside them while they wait. ALONE: not even those, for one that
+# counts in real seconds.
 function(homeport_e2e_test name script)
-  cmake_parse_arguments(A "" "TIMEOUT" "ARGS" ${ARGN})
+  cmake_parse_arguments(A "ALONE" "TIMEOUT" "ARGS" ${ARGN})
   if(NOT A_TIMEOUT)
     set(A_TIMEOUT 300)
   endif()
@@ -12,8 +14,11 @@ function(homeport_e2e_test name script)
   add_test(NAME e2e.${name}
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${A_ARGS})
   set_tests_properties(e2e.${name} PROPERTIES
-    TIMEOUT ${A_TIMEOUT} SKIP_RETURN_CODE 77 RUN_SERIAL TRUE
+    TIMEOUT ${A_TIMEOUT} SKIP_RETURN_CODE 77 RUN_SERIAL ${A_ALONE} RESOURCE_LOCK e2e
     ENVIRONMENT "HOMEPORT_BIN=${CMAKE_BINARY_DIR}/bin;HOMEPORT_IRC_LOGS=${HOMEPORT_IRC_LOGS};PYTHONDONTWRITEBYTECODE=1")
+  if(NOT A_ALONE)
+    set_tests_properties(e2e.${name} PROPERTIES COST 1000)
+  endif()
 endfunction()
 
 homeport_e2e_test(import_own_quiet import_test.py ARGS own quiet)
@@ -28,7 +33,7 @@ homeport_e2e_test(bad_input bad_input_test.py)
 homeport_e2e_test(api api_test.py)
 homeport_e2e_test(front front_test.py)
 homeport_e2e_test(gateway gateway_test.py)
-homeport_e2e_test(wan wan_test.py)
+homeport_e2e_test(wan wan_test.py ALONE)
 homeport_e2e_test(chat chat_test.py)
 homeport_e2e_test(chat_public chat_test.py ARGS public)
 homeport_e2e_test(browser browser_test.py)
@@ -48,8 +53,8 @@ homeport_e2e_test(failover failover_test.py TIMEOUT 600)
 homeport_e2e_test(return return_test.py TIMEOUT 600)
 homeport_e2e_test(old_copy old_copy_test.py TIMEOUT 600)
 homeport_e2e_test(life life_test.py TIMEOUT 600)
-homeport_e2e_test(failover_by_lease failover_by_lease_test.py)
-homeport_e2e_test(failover_on_etcd failover_on_etcd_test.py)
+homeport_e2e_test(failover_by_lease failover_by_lease_test.py ALONE)
+homeport_e2e_test(failover_on_etcd failover_on_etcd_test.py ALONE)
 homeport_e2e_test(left_behind left_behind_test.py)
 
 # The story that a newcomer sees first.
@@ -67,7 +72,7 @@ function(homeport_scenario_test name)
     set(off --off ${A_OFF})
     set(without _without_${A_OFF})
   endif()
-  homeport_e2e_test(scenario_${name}${without} ../scenarios/run.py TIMEOUT 240
+  homeport_e2e_test(scenario_${name}${without} ../scenarios/run.py ALONE TIMEOUT 240
     ARGS ${CMAKE_SOURCE_DIR}/docker/scenarios/${name}.toml ${off} --out ${CMAKE_BINARY_DIR}/scenario-runs)
 endfunction()
 add_test(NAME scenarios.runner COMMAND Python3::Interpreter ${CMAKE_SOURCE_DIR}/tests/scenarios/runner_test.py)
