@@ -2,7 +2,7 @@
 # folders link only the first.
 homeport_library(core
   check.cc status.cc codec.cc config.cc names_config.cc store.cc memory_store.cc
-  compression.cc store_layer.cc buffered_store.cc background_job.cc table_reader.cc text.cc unicode_names.cc zmtp.cc
+  compression.cc store_layer.cc scan_cache.cc buffered_store.cc background_job.cc table_reader.cc text.cc unicode_names.cc zmtp.cc
   LINK CapnProto::capnp fmt::fmt PkgConfig::XXHASH PkgConfig::ZSTD PkgConfig::TOMLPP nlohmann_json::nlohmann_json ${CMAKE_DL_LIBS}
        Threads::Threads)
 # The messaging core: commands to entries, entries to rows, queries. Pure.

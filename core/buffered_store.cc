@@ -11,6 +11,24 @@ std::optional<std::string> Copy(const std::optional<std::string_view>& value) {
 
 }  // namespace
 
+struct BufferedStore::Below : StoreView {
+  explicit Below(const BufferedStore* store) : self(*store) {}
+  std::optional<std::string> Get(std::string_view key) const override {
+    return self.store_->Get(key);
+  }
+  void Scan(std::string_view first, std::string_view end,
+            const std::function<bool(std::string_view, std::string_view)>& visit) const override {
+    const std::string_view owner = self.options_.scanned_again_of(first);
+    if (owner.empty() || end.empty()) return self.store_->Scan(first, end, visit);
+    self.scanned_.Scan(*self.store_, owner, first, end, visit);
+  }
+  std::optional<std::pair<std::string, std::string>> Last(std::string_view first,
+                                                          std::string_view end) const override {
+    return self.store_->Last(first, end);
+  }
+  const BufferedStore& self;
+};
+
 struct BufferedStore::Written : StoreView {
   explicit Written(const BufferedStore* store) : self(*store) {}
   std::optional<std::string> Get(std::string_view key) const override {
@@ -19,7 +37,7 @@ struct BufferedStore::Written : StoreView {
   }
   void Scan(std::string_view first, std::string_view end,
             const std::function<bool(std::string_view, std::string_view)>& visit) const override {
-    self.writing_->Scan(*self.store_, first, end, visit);
+    self.writing_->Scan(Below(&self), first, end, visit);
   }
   std::optional<std::pair<std::string, std::string>> Last(std::string_view first,
                                                           std::string_view end) const override {
@@ -35,7 +53,8 @@ BufferedStore::BufferedStore(Store* store, BufferedStoreOptions options)
       waiting_(std::make_unique<StoreLayer>(options.bytes_max + options.bytes_max / 4)),
       writing_(std::make_unique<StoreLayer>(options.bytes_max + options.bytes_max / 4)),
       read_(options.rows_read_max, options.rows_read_bytes_max),
-      ends_(options.rows_read_max, options.rows_read_bytes_max) {}
+      ends_(options.rows_read_max, options.rows_read_bytes_max),
+      scanned_(options.scanned_bytes_max) {}
 
 BufferedStore::~BufferedStore() {
   if (under_way_) static_cast<void>(options_.background->Wait());
@@ -109,6 +128,7 @@ Status BufferedStore::Settle() {
   const bool is_written = std::exchange(under_way_, false) && options_.background->Wait().ok();
   if (!is_written && !writing_->empty()) RETURN_IF_ERROR(WriteBelow());
   writing_->Clear();
+  scanned_.Clear();
   return {};
 }
 

@@ -24,6 +24,7 @@
 #include "core/background_job.h"
 #include "core/row_cache.h"
 #include "core/run_ends.h"
+#include "core/scan_cache.h"
 #include "core/store.h"
 #include "core/store_layer.h"
 
@@ -43,6 +44,12 @@ struct BufferedStoreOptions {
   std::string_view (*run_of)(std::string_view key) = [](std::string_view) {
     return std::string_view();
   };
+  // Of a key from which, or from behind which, a short range is soon scanned again: the prefix that
+  // all such keys share (scan_cache.h).
+  std::string_view (*scanned_again_of)(std::string_view key) = [](std::string_view) {
+    return std::string_view();
+  };
+  size_t scanned_bytes_max = 16 << 20;
   // Outlives the store, and is its alone; without it whoever writes waits.
   BackgroundJob* background = nullptr;
   // Instead of Write, for a store below that needs no copy of each row in a batch.
@@ -68,7 +75,9 @@ class BufferedStore : public Store {
   Status Drain();
 
  private:
-  // What the background has, seen over the store below.
+  // The store below, as far as `writing_` does not change it.
+  struct Below;
+  // What the background has, seen over that.
   struct Written;
 
   std::optional<std::string> LookUp(const HashedKey& key) const;
@@ -84,6 +93,7 @@ class BufferedStore : public Store {
   bool under_way_ = false;               // in the background
   mutable RowCache read_;                // as reads see them
   mutable RunEnds ends_;
+  mutable ScanCache scanned_;  // of the store below, since `writing_` was emptied last
 };
 
 }  // namespace homeport::core

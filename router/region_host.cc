@@ -131,10 +131,18 @@ std::string_view RunOf(std::string_view key) {
   return key.substr(0, key.size() - kCountedBytes);
 }
 
+// Each wait for news and each sync scans the end of its user's inbox.
+std::string_view InboxOf(std::string_view key) {
+  constexpr size_t kOwnerBytes = 11;  // shard, table, user
+  const bool is_in_one = key.size() > kOwnerBytes && core::TableOf(key) == core::Table::kInbox;
+  return is_in_one ? key.substr(0, kOwnerBytes) : std::string_view();
+}
+
 core::BufferedStoreOptions BufferOptionsOf(core::RocksStore* store, core::BackgroundJob* writer) {
   return {.is_read_again = IsReadAgain,
           .is_put_once = core::IsIntentKey,
           .run_of = RunOf,
+          .scanned_again_of = InboxOf,
           .background = writer,
           .write_layer = std::bind_front(&core::RocksStore::WriteLayer, store)};
 }

@@ -46,9 +46,19 @@ class Disk : public MemoryStore {
     ++gets;
     return MemoryStore::Get(key);
   }
+  void Scan(std::string_view first, std::string_view end,
+            const ScanCache::Visit& visit) const override {
+    ++scans;
+    MemoryStore::Scan(first, end, [&](std::string_view key, std::string_view value) {
+      ++rows_scanned;
+      return visit(key, value);
+    });
+  }
   bool full = false;
   size_t ops = 0;
   mutable size_t gets = 0;
+  mutable size_t scans = 0;
+  mutable size_t rows_scanned = 0;
 };
 
 TEST(BufferedStoreTest, WritesManyBatchesAsOne) {
@@ -167,6 +177,51 @@ TEST(BufferedStoreTest, FindsEveryKeyOfARunInWhateverOrderItCame) {
   EXPECT_GT(spared, 100u);
 }
 
+BufferedStoreOptions ScansOfOneByte() {
+  BufferedStoreOptions options;
+  options.scanned_again_of = [](std::string_view key) { return key.substr(0, 1); };
+  return options;
+}
+
+TEST(BufferedStoreTest, AShortRangeIsScannedOnceUntilTheStoreBelowChanges) {
+  Disk disk;
+  for (const char* key : {"a1", "a2", "a8"}) ASSERT_TRUE(disk.Write(Put(key, "old")).ok());
+  BufferedStore store(&disk, ScansOfOneByte());
+  store.Scan("a2", "a9", [](auto, auto) { return false; });
+  ASSERT_TRUE(store.Write(Put("a3", "new")).ok());
+  EXPECT_EQ(All(store, "a2", "a8"), (Rows{{"a2", "old"}, {"a3", "new"}}));
+  const Rows last = {{"a3", "new"}, {"a8", "old"}};
+  EXPECT_EQ(All(store, "a3", "a9"), last);
+  EXPECT_EQ(disk.scans, 1u);
+  EXPECT_EQ(All(store, "a1", "a9").size(), 4u);
+  EXPECT_EQ(disk.scans, 2u) << "it begins before what is known";
+  ASSERT_TRUE(store.Drain().ok());
+  EXPECT_EQ(All(store, "a3", "a9"), last);
+}
+
+TEST(BufferedStoreTest, ALongRangeIsNotReadFarBeyondWhatIsWanted) {
+  Disk disk;
+  for (int i = 100; i < 200; ++i) ASSERT_TRUE(disk.Write(Put("a" + std::to_string(i), "")).ok());
+  BufferedStore store(&disk, ScansOfOneByte());
+  store.Scan("a", "b", [](auto, auto) { return false; });
+  EXPECT_EQ(disk.rows_scanned, ScanCache::kRowsMax + 1);
+  EXPECT_EQ(All(store, "a", "b").size(), 100u);
+}
+
+TEST(BufferedStoreTest, WhoVisitsAKeptRangeMayScanAnother) {
+  Disk disk;
+  for (const char* key : {"a1", "a2", "a3"}) ASSERT_TRUE(disk.Write(Put(key, key)).ok());
+  BufferedStore store(&disk, ScansOfOneByte());
+  ASSERT_EQ(All(store, "a2", "b").size(), 2u);
+  std::string seen;
+  store.Scan("a2", "b", [&](std::string_view, std::string_view value) {
+    seen += All(store, "a1", "a2").at(0).second;
+    seen += value;
+    return true;
+  });
+  EXPECT_EQ(seen, "a1a2a1a3");
+}
+
 // The dumb twin: a plain map. Keys as a region's, so that scans stay within one owner, or do not.
 class Twin {
  public:
@@ -247,6 +302,8 @@ TEST_P(BufferedStoreRandomTest, LooksAsAMapAndACrashLeavesAPrefix) {
     options.bytes_max = 100 * seed;
     options.rows_read_max = 10;
     options.is_read_again = [](std::string_view key) { return !key.ends_with('b'); };
+    options.scanned_again_of = [](std::string_view key) { return key.substr(0, 11); };
+    options.scanned_bytes_max = 1000 * seed;
     if (GetParam()) options.background = &background.emplace();
     {
       BufferedStore store(&disk, options);
@@ -258,7 +315,7 @@ TEST_P(BufferedStoreRandomTest, LooksAsAMapAndACrashLeavesAPrefix) {
         if (GetParam()) {
           ASSERT_TRUE(store.Drain().ok());
         }
-        ASSERT_NO_FATAL_FAILURE(twin.Compare(store));
+        for (int look = 0; look < 5; ++look) ASSERT_NO_FATAL_FAILURE(twin.Compare(store));
       }
     }
     EXPECT_TRUE(twin.WasOnce(All(disk)));
