@@ -9,8 +9,8 @@ for more: 10 are 10 million deliveries).
 `faults`: while it runs, replicas are killed with kill -9 all the time, one at a time per region, and each region's
 daemon once.
 `live`: meanwhile 200 of the users follow their inboxes with a device each, cut off and resumed at random: what they
-saw live is the same, and their homes have their acknowledgements. The beginnings of 10 logs, so that it takes a minute or two (HOMEPORT_IRC_LINES=10000 for all of
-them, which takes seven).
+saw live is the same, and their homes have their acknowledgements. The beginnings of 10 logs, so that it takes a minute or two
+(HOMEPORT_IRC_LINES=100000 for all of them, which takes four to seven).
 """
 
 import collections
