@@ -11,8 +11,8 @@ namespace homeport::core {
 
 enum class Effort : uint8_t {
   kUsual,
-  // Repeats only, no codes for the letters: an entry of chat takes half the time, and a seventh more
-  // bytes.
+  // Repeats only, no codes for the letters: an entry of chat takes half the time, and a seventh
+  // more bytes.
   kLeast,
 };
 std::string Compress(std::string_view bytes, Effort effort = Effort::kUsual);

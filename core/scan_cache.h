@@ -28,7 +28,8 @@ class ScanCache {
   explicit ScanCache(size_t bytes_max) : bytes_max_(bytes_max) {}
 
   // As store.Scan, but it may show the rows as they were at any time since the last Clear. Of the
-  // ranges with one `owner` the latest is kept. `visit` may scan, too. REQUIRES: `end` is not empty.
+  // ranges with one `owner` the latest is kept. `visit` may scan, too.
+  // REQUIRES: `end` is not empty.
   void Scan(const StoreView& store, std::string_view owner, std::string_view first,
             std::string_view end, const Visit& visit);
   void Clear();

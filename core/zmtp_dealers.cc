@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/clock.h"
 #include "core/listen_address.h"
 #include "core/zmtp_tcp.h"
 
@@ -240,6 +241,20 @@ std::vector<Link> ZmtpDealers::links() const {
   std::vector<Link> links;
   for (const auto& [link, peer] : impl_->peers) links.push_back(link);
   return links;
+}
+
+void ZmtpDealers::AwaitUp(Duration wait_max) {
+  Poller poller;
+  poller.AddFd(impl_->events_of);
+  Instant now = SteadyNow();
+  for (const Instant end = now + wait_max; now < end; now = SteadyNow()) {
+    impl_->Look();
+    impl_->received.clear();
+    Flush(now);
+    if (NextDeadline() == Instant::max()) return;
+    const Duration wait = std::min(end, NextDeadline()) - now;
+    poller.Wait(std::chrono::ceil<std::chrono::microseconds>(wait).count());
+  }
 }
 
 bool ZmtpDealers::Receive(Link* link, Frames* frames) {

@@ -10,7 +10,7 @@
 //  (1) a link's messages come in order, and go out in order, each whole or not at all
 //  (2) nothing is kept for a link that is not up, or sent by a later connection than it was taken
 //      for: its owner asks again
-//  (3) no call blocks, not for a name server either
+//  (3) no call but AwaitUp blocks, not for a name server either
 //
 // Not thread safe. Nothing happens, no connecting either, but in Receive and Flush.
 #pragma once
@@ -54,6 +54,8 @@ class ZmtpDealers {
   // Also drops what came from it and was not received yet.
   void Disconnect(Link link);
   std::vector<Link> links() const;
+  // Until all links are up, so long at most. For the start: what comes meanwhile is dropped.
+  void AwaitUp(Duration wait_max);
 
   // Next message if one came. False when none, and after one turn of each link: a loop of it ends.
   bool Receive(Link* link, Frames* frames);

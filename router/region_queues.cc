@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "core/clock.h"
 #include "core/log.h"
 #include "router/region_directory.h"
 
@@ -43,21 +42,8 @@ Status RegionQueues::Connect(core::Context& context, const std::vector<quorum_qu
     ASSIGN_OR_RETURN(auto endpoints, EndpointsOf(region, is_own ? own : ConfiguredGroups(region)));
     RETURN_IF_ERROR(Set(region.incarnation, endpoints));
   }
-  AwaitConnections();
+  sockets_.AwaitUp(kConnectionsAwaitedFor);
   return {};
-}
-
-void RegionQueues::AwaitConnections() {
-  core::Poller poller;
-  poller.AddFd(sockets_.pollable()->fd);
-  Instant now = core::SteadyNow();
-  for (const Instant end = now + kConnectionsAwaitedFor; now < end; now = core::SteadyNow()) {
-    Receive([](const replicator::QueueAnswer&) {});  // nothing was asked yet
-    sockets_.Flush(now);
-    if (sockets_.NextDeadline() == Instant::max()) return;
-    const core::Duration wait = std::min(end, sockets_.NextDeadline()) - now;
-    poller.Wait(std::chrono::ceil<std::chrono::microseconds>(wait).count());
-  }
 }
 
 Status RegionQueues::SetOwn(const std::vector<QueueClient::Endpoint>& endpoints) {

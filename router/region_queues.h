@@ -31,7 +31,7 @@ class RegionQueues {
   core::Status SetOwn(const std::vector<quorum_queue::QueueClient::Endpoint>& endpoints);
   void AddTo(core::Poller* poller);
 
-  // Goes out with the next Flush. False when it was dropped: there is no connection, or its queue is full.
+  // Goes out with the next Flush. False when it was dropped: no connection, or a full queue.
   bool Send(const replicator::SendToQueue& effect);
   // To be called in each turn, and at NextDeadline().
   void Flush(core::Instant now) { sockets_.Flush(now); }
@@ -53,7 +53,6 @@ class RegionQueues {
   uint64_t malformed() const { return undecoded_ + sockets_.malformed(); }
 
  private:
-  void AwaitConnections();
   // From now on the replicas of `region` are there. Connections that stay are not touched. After an
   // error some are missing.
   core::Status Set(core::Incarnation region,
