@@ -12,7 +12,7 @@
 //      for: its owner asks again
 //  (3) no call but AwaitUp blocks, not for a name server either
 //
-// Not thread safe. Nothing happens, no connecting either, but in Receive and Flush.
+// Not thread safe. Nothing happens, no connecting either, but in Receive, Flush and AwaitUp.
 #pragma once
 
 #include <chrono>

@@ -629,7 +629,7 @@ void RegionHostImpl::Do(replicator::LoadRelay& effect) {
   directory_.relay->Load(effect.stream, effect.from, kRelayLoadBytes);
 }
 void RegionHostImpl::Do(replicator::FlushStore&) {
-  queues_.Flush(SteadyNow());  // not only when the rows are written
+  queues_.Flush(SteadyNow());  // what is to be sent must not wait for DrainRows
   if (DrainRows()) return flusher_.Flush();
   metrics_.ObserveFlush(0, false);
   flush_end_ = FlushEnd::kFailed;
