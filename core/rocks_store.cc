@@ -18,6 +18,7 @@
 #include <cstdio>
 #include <cstring>
 #include <functional>
+#include <vector>
 
 #include "core/log.h"
 #include "core/store_layer.h"
@@ -36,6 +37,10 @@ constexpr int kBackgroundJobsMax = 2;
 // Each flush has rows of all users, so all of level 1 is written again for any number of them. More
 // would cost lookups, which ask the filter of each.
 constexpr int kFlushesPerCompaction = 8;
+// Small files of level 0 are merged from so many files on, into one of at most so many bytes: a
+// fraction of a second, for which the next flush may have to wait.
+constexpr size_t kMergeFromFiles = 4;
+constexpr uint64_t kMergedBytesMax = 32 << 20;
 
 rocksdb::Slice Slice(std::string_view bytes) {
   return {bytes.data(), bytes.size()};
@@ -126,6 +131,22 @@ rocksdb::Options DatabaseOptions(const std::string& dir, uint64_t memtable_bytes
   return options;
 }
 
+// Of level 0, newest first: the newest files, up to one that has over twice as much as those before
+// it together. So a row is written again a logarithmic number of times, as in RocksDB's universal
+// compaction. RocksDB 7.8 merges within level 0 only while it cannot compact into level 1.
+std::vector<std::string> FilesToMerge(const std::vector<rocksdb::SstFileMetaData>& files) {
+  if (files.size() < kMergeFromFiles) return {};
+  std::vector<std::string> names;
+  uint64_t bytes = 0;
+  for (const rocksdb::SstFileMetaData& file : files) {
+    const bool is_alike = names.empty() || file.size <= 2 * bytes;
+    bytes += file.size;
+    if (file.being_compacted || !is_alike || bytes > kMergedBytesMax) break;
+    names.push_back(file.name);
+  }
+  return names;
+}
+
 class RocksStoreOnDisk final : public RocksStore {
  public:
   RocksStoreOnDisk(std::string dir, DurableAt durable_at, std::unique_ptr<rocksdb::DB> db)
@@ -176,6 +197,19 @@ class RocksStoreOnDisk final : public RocksStore {
   Status Flush() override {
     const rocksdb::Status status = db_->Flush(rocksdb::FlushOptions());
     return status.ok() ? Status() : Failed("flush", status);
+  }
+
+  Status MergeSmallFiles() override {
+    rocksdb::ColumnFamilyMetaData now;
+    db_->GetColumnFamilyMetaData(&now);
+    const std::vector<std::string> names = FilesToMerge(now.levels[0].files);
+    if (names.size() < 2) return {};
+    rocksdb::CompactionOptions options;
+    options.compression = rocksdb::kDisableCompressionOption;  // that of the level
+    const rocksdb::Status status = db_->CompactFiles(options, names, /*output_level=*/0);
+    // A compaction has taken one of them meanwhile, and is at it or done with it.
+    const bool came_late = status.IsAborted() || status.IsInvalidArgument();
+    return status.ok() || came_late ? Status() : Failed("merge files of", status);
   }
 
   Status Resume() override {

@@ -27,6 +27,10 @@ class RocksStore : public Store {
                                                   DurableAt durable_at = DurableAt::kFlush);
   // As Write(layer.ToBatch()).
   virtual Status WriteLayer(const StoreLayer& layer) = 0;
+  // To be called after each Flush by who flushes by the clock: merges the newest files if they are
+  // small, before it returns. Else every eighth flush, however little it had, has hundreds of
+  // megabytes written again. From any thread. kIo as Write; no row is changed either way.
+  virtual Status MergeSmallFiles() = 0;
   // After a full disk: tries to go on. Ok when the database accepts writes.
   virtual Status Resume() = 0;
   // Copies all that it has now into the new directory `dir`, on the same disk: hard links, after a

@@ -62,6 +62,7 @@ void StoreFlusher::Loop() {
       }
     }
     if (wanted) FlushOnce();
+    if (wanted && !full && !flush_failed_) Merge();
     lock.lock();
   }
   lock.unlock();
@@ -76,6 +77,11 @@ void StoreFlusher::FlushOnce() {
     core::LogWarn("store_not_flushed", {{"why", status.message()}});
   }
   flush_failed_ = !status.ok();
+}
+
+void StoreFlusher::Merge() {
+  const core::Status status = store_->MergeSmallFiles();
+  if (!status.ok()) core::LogWarn("store_not_merged", {{"why", status.message()}});
 }
 
 }  // namespace homeport::router

@@ -1,5 +1,6 @@
 // StoreFlusher: makes the region's store durable when it is asked to, on a thread of its own, and
-// once more at its end. After a full disk it asks the store to go on.
+// once more at its end. Between flushes it has their small files merged. After a full disk it asks
+// the store to go on.
 #pragma once
 
 #include <atomic>
@@ -28,6 +29,7 @@ class StoreFlusher {
  private:
   void Loop();
   void FlushOnce();
+  void Merge();
 
   core::RocksStore* const store_;
   const std::function<void(double, bool)> flushed_;

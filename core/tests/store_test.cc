@@ -264,6 +264,56 @@ TEST(RocksStoreTest, WritesALayerWithItsDeletes) {
   EXPECT_EQ(store->Get("full"), "2");
 }
 
+std::set<std::filesystem::path> TableFilesIn(const std::string& dir) {
+  std::set<std::filesystem::path> files;
+  for (const auto& file : std::filesystem::directory_iterator(dir)) {
+    if (file.path().extension() == ".sst") files.insert(file.path());
+  }
+  return files;
+}
+
+// A region flushes every ten seconds: with few writes it wrote its level 1 again every eighty.
+TEST(RocksStoreTest, SmallFlushesLeaveLargeFilesAloneAndKeepTheOrderOfWrites) {
+  constexpr uint64_t kKeys = 500;
+  const TemporaryDirectory directory;
+  auto store = RocksStore::Open(directory.path()).value();
+  std::mt19937_64 random(1);
+  std::map<std::string, std::string> model;
+  for (uint64_t key = 0; key < kKeys; ++key) {
+    std::string& value = model[std::to_string(key)];
+    while (value.size() < 1000) value += std::to_string(random());
+    ASSERT_TRUE(store->Write(Put(std::to_string(key), value)).ok());
+  }
+  ASSERT_TRUE(store->Flush().ok());
+  const std::filesystem::path large = *TableFilesIn(directory.path()).begin();
+
+  for (int flush = 0; flush < 60; ++flush) {
+    WriteBatch batch;
+    for (int i = 0; i < 20; ++i) {
+      const std::string key = std::to_string(random() % kKeys);
+      if (random() % 2 == 0) {
+        batch.Put(key, model[key] = std::to_string(random()));
+      } else {
+        batch.Delete(key);
+        model.erase(key);
+      }
+    }
+    ASSERT_TRUE(store->Write(batch).ok());
+    ASSERT_TRUE(store->Flush().ok());
+    ASSERT_TRUE(store->MergeSmallFiles().ok());
+    const auto files = TableFilesIn(directory.path());
+    ASSERT_TRUE(files.contains(large)) << flush;
+    ASSERT_LT(files.size(), 8u) << flush;
+    ASSERT_TRUE(ScanAll(*store, "", "") == Rows(model.begin(), model.end())) << flush;
+  }
+  store.reset();
+  store = RocksStore::Open(directory.path()).value();
+  for (uint64_t number = 0; number < kKeys; ++number) {
+    const std::string key = std::to_string(number);
+    EXPECT_EQ(store->Get(key), model.contains(key) ? std::optional(model[key]) : std::nullopt);
+  }
+}
+
 // On a full disk a log file of RocksDB's own ended the process (tests/e2e/full_disk_test.py).
 TEST(RocksStoreTest, LogsToOurLogAndWritesNoLogFile) {
   const TemporaryDirectory directory;

@@ -18,6 +18,7 @@ class FullStore : public core::RocksStore {
   Status Write(const core::WriteBatch&) override { return full_; }
   Status WriteLayer(const core::StoreLayer&) override { return full_; }
   Status Flush() override { return full_; }
+  Status MergeSmallFiles() override { return full_; }
   Status Resume() override { return full_; }
   Status Checkpoint(const std::string&) override { return full_; }
   uint64_t CompactionDebtBytes() const override { return 0; }
@@ -56,6 +57,29 @@ TEST(StoreFlusherTest, AFullDiskIsToldOnceHoweverOftenItTries) {
     EXPECT_NE(log.find(event), std::string::npos) << log;
     EXPECT_EQ(log.find(event), log.rfind(event)) << log;
   }
+  EXPECT_EQ(log.find("event=store_not_merged"), std::string::npos) << "that needs room";
+}
+
+TEST(StoreFlusherTest, MergesAfterAFlushIsToldAndNotAtItsEnd) {
+  struct Store : FullStore {
+    Status Flush() override { return {}; }
+    Status MergeSmallFiles() override {
+      calls += "merged ";
+      return {};
+    }
+    std::string calls;
+  } store;
+  std::atomic<bool> flushed = false;
+  {
+    StoreFlusher flusher(&store, [&](double, bool) {
+      store.calls += "flushed ";
+      flushed = true;
+      flushed.notify_all();
+    });
+    flusher.Flush();
+    flushed.wait(false);
+  }
+  EXPECT_EQ(store.calls, "flushed merged flushed ");
 }
 
 }  // namespace
