@@ -11,11 +11,11 @@ constexpr size_t kCompressFrom = 512;
 // A frame of its own costs more than copying a body this small next to its neighbours.
 constexpr size_t kJoinRunBytesMax = 32 << 10;
 constexpr size_t kJoinedBytesMax = 512 << 10;
-// Smaller entries that were compressed one by one still have much in common.
+// Smaller entries that were compressed one by one still have much in common, if there are several.
 constexpr size_t kCompressedWellFrom = 2 << 10;
 
 bool IsCompressedAlready(const EntryRun& run) {
-  return run.body.size() >= run.count() * kCompressedWellFrom &&
+  return (run.count() == 1 || run.body.size() >= run.count() * kCompressedWellFrom) &&
          core::LooksCompressed(run.body.view());
 }
 

@@ -266,6 +266,16 @@ TEST(CodecTest, SendsBodiesThatDoNotShrinkAsTheyAre) {
   ExpectSame(AnswerRoundTrip(answer, true).runs[0], answer.runs[0]);
 }
 
+// A reader that keeps up gets entries one by one, and somebody waits for each.
+TEST(CodecTest, CompressesSmallPackedEntriesAgainOnlyTogether) {
+  const std::string packed = "\x28\xb5\x2f\xfd" + std::string(1000, 'a');
+  const auto bytes_sent = [](const std::vector<std::string>& payloads) {
+    return EncodeAnswer(SomeReadAnswer({MakeRun(2, 3, payloads)}), true)[1].size();
+  };
+  EXPECT_EQ(bytes_sent({packed}), packed.size());
+  EXPECT_LT(bytes_sent({packed, packed}), packed.size());
+}
+
 TEST(CodecTest, JoinsSmallNeighboursOfOneEpoch) {
   std::vector<EntryRun> runs;
   for (uint64_t seq = 2; seq < 1002; ++seq) runs.push_back(MakeRun(seq, seq < 500 ? 3 : 4, 1));
