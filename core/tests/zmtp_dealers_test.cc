@@ -95,6 +95,21 @@ TEST_F(ZmtpDealersTest, TalksToRoutersOfTheLibraryEachByItsLink) {
   }
 }
 
+TEST_F(ZmtpDealersTest, AfterAwaitingItsLinksTheFirstMessageIsTaken) {
+  const auto router = Bind();
+  ASSERT_TRUE(dealers_.Connect(kLink, router->endpoint()).ok());
+  dealers_.AwaitUp(std::chrono::seconds(60));
+  ASSERT_TRUE(dealers_.Send(kLink, Message("first")));
+  EXPECT_EQ(NextAt(*router), "first");
+}
+
+TEST_F(ZmtpDealersTest, AwaitingEndsThoughALinkNeverComesUp) {
+  const auto mute = Listen();  // nobody has it accept
+  ASSERT_TRUE(dealers_.Connect(kLink, mute->endpoint()).ok());
+  dealers_.AwaitUp(std::chrono::milliseconds(20));
+  EXPECT_FALSE(dealers_.Send(kLink, Message("dropped")));
+}
+
 TEST_F(ZmtpDealersTest, ConnectsAgainAndSendsNothingOfTheConnectionBefore) {
   auto router = Listen();
   const std::string endpoint = router->endpoint();
