@@ -2,7 +2,7 @@
 # counterpart. homeport_region_host: assembly.
 homeport_library(gateway
   gateway.cc gateway_acknowledgements.cc gateway_arrivals.cc gateway_commands.cc gateway_orders.cc gateway_polls.cc gateway_reads.cc gateway_strangers.cc
-  admission.cc region_report.cc gateway_door.cc arrivals.cc follower.cc follow_journal.cc region_states.cc long_polls.cc local_reads.cc directory.cc strangers.cc request_rates.cc renumber.cc token_bucket.cc wire_request.cc wire_change.cc wire_response.cc
+  admission.cc region_report.cc gateway_door.cc arrivals.cc follower.cc follow_journal.cc region_states.cc long_polls.cc local_reads.cc directory.cc strangers.cc request_rates.cc renumber.cc token_bucket.cc wire_request.cc wire_change.cc wire_response.cc wire_response_encode.cc
   snapshot_wire.cc
   SCHEMAS client.capnp snapshot.capnp
   LINK homeport_replicator)
