@@ -16,6 +16,7 @@ void GatewayDoor::OnRequest(Instant now, ClientPeer peer, std::string bytes, Doo
     ++stats_.malformed;
     return;
   }
+  if (IsCancel(bytes)) return Cancel({peer, *number}, std::move(bytes), out);
   const auto refuse = [&](const Status& why) {
     out->replies.push_back({peer, EncodeResponse(*number, why)});
   };
@@ -39,6 +40,14 @@ void GatewayDoor::OnRequest(Instant now, ClientPeer peer, std::string bytes, Doo
   by_age_.emplace(asked.forget_at, at->second);
   SetNumber(&bytes, at->second);
   out->requests.push_back(std::move(bytes));
+}
+
+void GatewayDoor::Cancel(const Origin& origin, std::string bytes, DoorOutput* out) {
+  const auto known = numbers_.find(origin);
+  if (known == numbers_.end()) return;
+  SetNumber(&bytes, known->second);
+  out->requests.push_back(std::move(bytes));
+  Forget(asked_.find(known->second));
 }
 
 void GatewayDoor::OnAnswer(std::string bytes, DoorOutput* out) {

@@ -5,13 +5,14 @@
 //
 // A request that comes again goes on under the same upstream number, so the gateway drops it as a
 // repeat; nothing is sent again from here, that is the client's part. Of what is inside only the
-// number is looked at. When the gateway is a new one, whoever waits is told so, and asks again:
-// what the old one held is lost. Nothing durable: a door that is started again knows none, and
-// clients ask again.
+// number is looked at, and whether it is a cancel. When the gateway is a new one, whoever waits is
+// told so, and asks again: what the old one held is lost. Nothing durable: a door that is started
+// again knows none, and clients ask again.
 //
 // Invariants:
 //  (1) of each (peer, number) at most one upstream number is remembered, and the other way round
-//  (2) what is not answered within `forget_after` of its last coming is forgotten
+//  (2) what is not answered within `forget_after` of its last coming is forgotten, and what is
+//      cancelled at once
 //
 // Pure; not thread safe.
 #pragma once
@@ -77,6 +78,7 @@ class GatewayDoor {
 
   using AskedMap = std::unordered_map<uint64_t, Asked>;  // by upstream number; never iterated
 
+  void Cancel(const Origin& origin, std::string bytes, DoorOutput* out);
   void Forget(AskedMap::iterator at);
 
   const DoorOptions options_;

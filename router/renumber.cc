@@ -3,6 +3,8 @@
 #include <cstring>
 
 #include "core/check.h"
+#include "core/codec.h"
+#include "router/client.capnp.h"
 
 namespace homeport::router {
 namespace {
@@ -55,6 +57,15 @@ void SetNumber(std::string* message, uint64_t number) {
   for (size_t i = 0; i < sizeof number; ++i) {
     (*message)[*at + i] = static_cast<char>(number >> 8 * i);
   }
+}
+
+bool IsCancel(std::string_view request) {
+  bool is_cancel = false;
+  const core::Status read = core::Decode<wire::Request>(request, [&](wire::Request::Reader root) {
+    is_cancel = root.isCancel();
+    return core::Status();
+  });
+  return read.ok() && is_cancel;
 }
 
 }  // namespace homeport::router

@@ -1,7 +1,7 @@
 // Renumber: the number of an encoded Request or Response (client.capnp), read and changed in place.
 //
 // `number` keeps its place in every version, so that who passes messages on need not know what is
-// in them. Pure; thread safe.
+// in them, but for the one request that has no number of its own. Pure; thread safe.
 #pragma once
 
 #include <cstdint>
@@ -15,5 +15,7 @@ namespace homeport::router {
 std::optional<uint64_t> NumberOf(std::string_view message);
 // REQUIRES: NumberOf(*message).
 void SetNumber(std::string* message, uint64_t number);
+// A Request that takes back the one with its number, and is never answered.
+bool IsCancel(std::string_view request);
 
 }  // namespace homeport::router

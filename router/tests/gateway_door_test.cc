@@ -135,6 +135,21 @@ TEST_F(GatewayDoorTest, ForgetsWhatDoesNotComeAgain) {
   EXPECT_EQ(door.waiting(), 0u);
 }
 
+// No cancel is answered: each one took a place for six minutes, until nobody else was let in.
+TEST_F(GatewayDoorTest, ACancelFreesThePlaceOfItsRequestAndTakesNone) {
+  const auto cancel = [&](uint64_t peer, uint64_t number) {
+    DoorOutput out;
+    door.OnRequest(At(0), ClientPeer(peer), EncodeRequest(number, CancelRequest{}), &out);
+    EXPECT_TRUE(out.replies.empty());
+    return out;
+  };
+  const uint64_t asked = Upstream(Ask(1, 42));
+  for (uint64_t number = 40; number < 50; ++number) EXPECT_TRUE(cancel(2, number).requests.empty());
+  EXPECT_EQ(door.waiting(), 1u);
+  EXPECT_EQ(Upstream(cancel(1, 42)), asked);
+  EXPECT_EQ(door.waiting(), 0u);
+}
+
 TEST_F(GatewayDoorTest, WhoeverWaitsHearsOfANewGatewayAndAsksAgain) {
   const uint64_t before = Upstream(Ask(1, 42));
   Ask(2, 7);
