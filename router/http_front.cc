@@ -202,6 +202,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   void Gone() {
     closing_ = true;
     timer_.cancel();
+    beast::get_lowest_layer(socket_).close();  // a write to who does not read would wait for ever
     StreamOutput out;
     session_.OnClosed(&out);
     CarryOut(out);

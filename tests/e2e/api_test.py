@@ -451,6 +451,31 @@ def slow_reader(cluster, urls, alice):
     stream_.close()
 
 
+def deaf_reader_hangs_up(cluster, urls, alice):
+    """Has less waiting than makes a slow reader, and ends its half of the connection: all of it is ended."""
+    c.wait_for("no stream is left", lambda: metric(cluster, "streams") == 0)
+    stream_ = api.WebSocket(urls["sh"], window=4096)
+    before = metric(cluster, "slow_readers_total")
+    last, pages = None, 0
+    while last != (last := unsent_bytes(stream_.sock)) or last == 0:  # until the kernel takes no more
+        pages += 1
+        c.check(pages < 100, "the kernel takes it all")
+        stream_.send({"sync": {"user": alice}})
+        api.Api(urls["sh"]).must("POST", "/v1/sync", {"user": alice})  # answered after that one
+    c.check(metric(cluster, "slow_readers_total") == before, "it is no slow reader yet")
+    stream_.sock.shutdown(socket.SHUT_WR)
+    c.wait_for("its stream is gone", lambda: metric(cluster, "streams") == 0)
+    stream_.close()
+
+
+def unsent_bytes(sock):
+    """What the kernel holds at the other end of a connection on this machine."""
+    ends = [f":{address[1]:04X}" for address in (sock.getpeername(), sock.getsockname())]
+    with open("/proc/net/tcp") as table:
+        rows = [line.split() for line in table]
+    return next(int(row[4].split(":")[0], 16) for row in rows if [row[1][-5:], row[2][-5:]] == ends)
+
+
 def fast_client(urls):
     """More than its share: told when to come again, on a short connection and on a stream."""
     sock = zmtp.connect("tcp://" + urls["sh"].removeprefix("http://"))
@@ -531,6 +556,7 @@ def main():
         malformed_http(urls, 1)
         malformed_streams(urls, 2)
         slow_reader(cluster, urls, alice)
+        deaf_reader_hangs_up(cluster, urls, alice)
         fast_client(urls)
         c.check({p["pid"] for p in cluster.processes()} == before, "a process died of its clients")
         c.wait_for("all streams are gone", lambda: metric(cluster, "streams") == 0)
