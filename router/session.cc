@@ -46,18 +46,24 @@ Status Session::Work(core::Duration wait) {
   if (state_->replaced >= kReplacedMax) {
     return Status::Refused("another session of this device has come after this one");
   }
-  if (state_->has_news) RETURN_IF_ERROR(Sync());
+  const auto sync_if_news = [this] {
+    const Status synced = state_->has_news ? Sync() : Status();
+    return WillPass(synced.code()) ? Status() : synced;
+  };
+  RETURN_IF_ERROR(sync_if_news());
+  const bool is_away = state_->has_news;  // the caller has waited for one timeout already
   if (!state_->waits) AwaitNews();
   if (!state_->sends && !state_->queued.empty()) SendFirst();
   client_->Poll(wait);
-  return state_->has_news ? Sync() : Status();
+  return is_away ? Status() : sync_if_news();
 }
 
 Status Session::Sync() {
+  state_->has_news = true;  // until all is here
   for (bool more = true; more;) {
     Result<SyncResult> page =
         client_->Sync(options_.user, snapshot_, options_.page, core::Duration(0), options_.device);
-    if (!page.ok()) return WillPass(page.status().code()) ? Status() : page.status();
+    if (!page.ok()) return page.status();
     snapshot_ = page->snapshot;
     more = page->more;
     for (SyncedMessage& message : std::exchange(page->messages, {})) {

@@ -68,7 +68,8 @@ class Session {
   // when the snapshot is too old (begin from an empty one); kRefused when a later session of the
   // same device has taken its place.
   Status Work(core::Duration wait);
-  // Gets all that is new by now, whether or not there was word of it.
+  // Gets all that is new by now, whether or not there was word of it. Unlike Work it also tells of
+  // an error that will pass, as when nobody can be reached; Work then tries again.
   Status Sync();
 
  private:

@@ -101,6 +101,15 @@ TEST_F(SessionTest, WhatIsSentWhileNobodyAnswersGoesOutLaterInOrder) {
   EXPECT_EQ(got_, bodies);
 }
 
+TEST_F(SessionTest, ASyncThatGotNothingSaysSo) {
+  SendToBob("waits");
+  Session bob(client_.get(), OptionsOf(bob_));
+  away_ = true;
+  EXPECT_TRUE(core::IsNotNow(bob.Sync().code()));
+  away_ = false;
+  WorkUntil(bob, [&] { return !got_.empty(); });
+}
+
 TEST_F(SessionTest, ANewSessionGoesOnWhereTheLastOneEnded) {
   std::deque<Outgoing> left;
   {
