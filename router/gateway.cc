@@ -111,7 +111,14 @@ void Gateway::Receive(Instant now, ClientPeer peer, std::string_view bytes, Gate
                                       fmt::format("a request may have {} bytes, this one has {}",
                                                   kRequestBytesMax, bytes.size()));
   }
-  if (!request.status.ok()) ++self.stats.malformed;
+  if (!request.status.ok()) {
+    ++self.stats.malformed;
+    // For its connection alone: whom it names cannot be told.
+    if (Status refused = self.rates.Take(now, peer, HelloRequest{}); !refused.ok()) {
+      ++self.stats.limited;
+      request.status = std::move(refused);
+    }
+  }
   if (!request.number) return;
   const Impl::Origin origin{peer, *request.number};
   if (!request.status.ok()) return self.Reply(origin, request.status);

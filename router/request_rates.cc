@@ -21,6 +21,20 @@ struct Asker {
   uint32_t share = 1;  // of one request, as TokenBucket has it
 };
 
+// What changes a group is not asked by the group.
+Uin AskerOfChange(const core::ChangeCommand& change) {
+  if (const auto* create = std::get_if<core::CreateGroup>(&change)) return create->owner;
+  return std::visit(
+      [&](const auto& one) {
+        if constexpr (requires { one.by; }) {
+          return one.by;
+        } else {
+          return core::SubjectOf(change);
+        }
+      },
+      change);
+}
+
 // The user who asks; nullopt: it may be anybody.
 std::optional<Asker> AskerOf(const RequestBody& request) {
   return std::visit(
@@ -28,7 +42,7 @@ std::optional<Asker> AskerOf(const RequestBody& request) {
         if constexpr (std::is_same_v<Body, core::SendMessage>) {
           return Asker{body.from};
         } else if constexpr (std::is_same_v<Body, core::ChangeCommand>) {
-          return Asker{core::SubjectOf(body)};
+          return Asker{AskerOfChange(body)};
         } else if constexpr (std::is_same_v<Body, core::JoinGroup> ||
                              std::is_same_v<Body, core::LeaveGroup>) {
           return Asker{body.user};

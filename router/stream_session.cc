@@ -20,9 +20,17 @@ namespace {
 constexpr size_t kIdBytesMax = 64;
 constexpr uint16_t kPolicyViolation = 1008;
 
-bool IsId(const Object& id) {
+// Out of a request; null when it has none.
+core::Result<Object> TakeId(Object* request) {
+  const auto at = request->find("id");
+  if (at == request->end()) return Object();
+  Object id = std::move(*at);
+  request->erase(at);
   const auto* text = id.get_ptr<const std::string*>();
-  return id.is_null() || id.is_number_integer() || (text != nullptr && text->size() <= kIdBytesMax);
+  if (id.is_null() || id.is_number_integer() || (text != nullptr && text->size() <= kIdBytesMax)) {
+    return id;
+  }
+  return Status::BadRequest("id is neither an integer nor a string of up to 64 bytes");
 }
 
 // Escaped, a page may have six times its bytes. One answer alone must not make a slow reader: it
@@ -67,21 +75,13 @@ void StreamSession::OnWritten(size_t bytes) {
 void StreamSession::OnText(Instant now, std::string_view text, StreamOutput* out) {
   if (closed_) return;
   auto object = ParseApiObject(text);
-  if (!object.ok()) return SendError(nullptr, object.status(), out);
-  Object id;
-  if (const auto at = object->find("id"); at != object->end()) {
-    id = *at;
-    object->erase(at);
-  }
-  if (!IsId(id)) {
-    return SendError(nullptr,
-                     Status::BadRequest("id is neither an integer nor a string of up to 64 bytes"),
-                     out);
-  }
+  const core::Result<Object> taken = object.ok() ? TakeId(&*object) : object.status();
+  Object id = taken.ok() ? *taken : Object();
   if (const Status refused = bucket_.Take(now); !refused.ok()) {
     ++limited_;
     return SendError(id, refused, out);
   }
+  if (!taken.ok()) return SendError(id, taken.status(), out);
   if (object->size() != 1) {
     return SendError(id, Status::BadRequest("one request at a time: an id, a name, its arguments"),
                      out);

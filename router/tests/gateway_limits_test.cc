@@ -56,6 +56,30 @@ TEST(GatewayRatesTest, OfAUserOverAllConnections) {
   EXPECT_EQ(CodeOf(t, ClientPeer(3), 2, core::Send(bob, 1, alice, "x")), Code::kOk);
 }
 
+TEST(GatewayRatesTest, WhatIsMalformedCountsForItsConnection) {
+  ThreeRegions t({}, Limited(1, 0));
+  GatewayOutput out;
+  for (int i = 0; i < 2; ++i) t.gateway(kSh).Receive(t.now, ClientPeer(1), "nonsense", &out);
+  EXPECT_EQ(CodeOf(t, ClientPeer(1), 1, HelloRequest{}), Code::kOverloaded);
+}
+
+// They counted for the group: a stranger could keep its owner from removing anybody.
+TEST(GatewayRatesTest, CommandsForAGroupCountForWhoGivesThem) {
+  ThreeRegions t({}, Limited(0, 1));
+  const Uin alice = t.world.NewAccount(kSh, AccountKind::kUser, "alice");
+  const Uin eve = t.world.NewAccount(kSh, AccountKind::kUser, "eve");
+  const Uin group = t.world.NewAccount(kSh, AccountKind::kGroup, "room");
+  t.world.Settle();
+  uint64_t peer = 0;
+  const auto is_limited = [&](const core::ChangeCommand& command) {
+    return CodeOf(t, ClientPeer(++peer), 1, command) == Code::kOverloaded;
+  };
+  for (int i = 0; i < 2; ++i) EXPECT_FALSE(is_limited(core::RenameGroup{group, eve, "mine"}));
+  EXPECT_TRUE(is_limited(core::RenameGroup{group, eve, "mine"}));
+  EXPECT_TRUE(is_limited(core::CreateGroup{group + 1, "other", eve, ""}));
+  EXPECT_FALSE(is_limited(core::RemoveMember{group, alice, eve}));
+}
+
 TEST(GatewayRatesTest, FourReadsOfAUserAreAsMuchAsACommand) {
   ThreeRegions t({}, Limited(0, 1));
   const Uin alice = t.world.NewAccount(kSh, AccountKind::kUser, "alice");

@@ -228,6 +228,16 @@ TEST_F(StreamSessionTest, RefusesWhatComesTooFast) {
   EXPECT_EQ(limited.limited(), 1u);
 }
 
+TEST_F(StreamSessionTest, WhatIsMalformedCountsToo) {
+  for (const auto* bad : {"[", R"({"id": [], "hello": {}})"}) {
+    StreamSession limited({}, &config, ConnectionBucket(1));
+    StreamOutput out;
+    for (int i = 0; i < 3; ++i) limited.OnText(now, bad, &out);
+    EXPECT_EQ(Told(out, 1)["error"]["title"], "BAD_REQUEST") << bad;
+    EXPECT_EQ(Told(out, 2)["error"]["title"], "OVERLOADED") << bad;
+  }
+}
+
 TEST_F(StreamSessionTest, ASlowReaderIsDropped) {
   Subscribe();
   StreamOutput out;
