@@ -23,7 +23,8 @@ sys.path.insert(0, os.path.join(HERE, "..", "tests", "e2e"))
 import cluster as c  # noqa: E402
 
 ROUND_SECONDS_MAX = 20
-TURNS = 5
+RATE_TURNS = 5
+LATENCY_TURNS = 15  # it varies more
 TURN_SECONDS = 2
 FEW = 10_000
 FULL_SPEED = ("--inflight", 4096, "--senders", 256)
@@ -81,9 +82,10 @@ def compare(grown, regions):
     figures = []
     with c.Cluster(regions=regions) as new:
         bench(new, 1, "--rate", FEW)
-        for options, figure in ((NOTIFIED, "notified_p50_us"), (FULL_SPEED, "messages_per_s")):
+        for options, figure, count in ((NOTIFIED, "notified_p50_us", LATENCY_TURNS),
+                                       (FULL_SPEED, "messages_per_s", RATE_TURNS)):
             turns = []
-            for _ in range(TURNS):
+            for _ in range(count):
                 rest(grown)
                 before = bench(new, TURN_SECONDS, *options)[figure]
                 rest(new)
