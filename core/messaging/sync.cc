@@ -207,9 +207,8 @@ class Pager {
 
   // next_.messages moves to the last item taken.
   Status FillMessages() {
-    if (head_.last_message.has_value() && next_.messages >= *head_.last_message) {
-      return EndMessages(*head_.last_message);
-    }
+    // The head's read went from the snapshot's place to the end and met nothing.
+    if (head_.last_message.has_value()) return EndMessages(*head_.last_message);
     bool found = false;
     Status failed;
     store_.Scan(

@@ -24,9 +24,9 @@ SyncPage Read(World& world, Uin user, const std::string& token, SyncLimits limit
   return page.ok() ? std::move(page).value() : SyncPage{};
 }
 
-// One region; bob has `count` messages from alice: "1", "2", ...
+// In region 0; bob has `count` messages from alice: "1", "2", ...
 struct Talk {
-  explicit Talk(uint64_t count) : world(1, kShards) {
+  explicit Talk(uint64_t count, int regions = 1) : world(regions, kShards) {
     alice = world.NewAccount(0, AccountKind::kUser, "alice");
     bob = world.NewAccount(0, AccountKind::kUser, "bob");
     for (uint64_t i = 1; i <= count; ++i) Say(i, std::to_string(i));
@@ -67,6 +67,19 @@ TEST(ReadSyncTest, ReadsOnceWhenAllIsTrimmed) {
   Talk talk(100);
   talk.world.Pass(std::chrono::hours(31 * 24));
   talk.world.TrimInboxes(0);
+  ExpectOneReadWhenNothingIsNew(talk);
+}
+
+TEST(ReadSyncTest, ReadsOnceAfterATrimAndAMove) {
+  Talk talk(10, 2);
+  talk.world.Pass(std::chrono::hours(31 * 24));
+  talk.Say(11, "stays");
+  talk.world.TrimInboxes(0);
+  for (const int from : {0, 1}) {
+    EXPECT_TRUE(
+        talk.world.Run(from, MoveHome{talk.bob, talk.world.IncarnationOf(1 - from)}).changed);
+    talk.world.Settle();
+  }
   ExpectOneReadWhenNothingIsNew(talk);
 }
 
