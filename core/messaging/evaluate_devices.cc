@@ -28,12 +28,17 @@ CommandResult Evaluator::Impl::operator()(const RegisterDevice& command) {
   const MastershipEpoch epoch = view.ResidenceOf(command.user).at.epoch;
   Counters& counters = view.CountersOf(command.user);
   CommandResult result;
-  for (const DevicePosition& known : counters.devices) {
+  for (DevicePosition& known : counters.devices) {
     std::string key = DeviceKey(shard(), command.user, known.number);
     const auto bytes = view.FindLive(key);
     std::optional<Device> device = bytes.has_value() ? DecodeDevice(*bytes) : std::nullopt;
     if (!device.has_value() || device->install != command.install) continue;
     result.device = known.number;
+    if (IsGone(known)) {  // it is back, and holds what is still there
+      Count(command.user);
+      known.seen_at_ms = now_ms();
+      result.changed = true;
+    }
     if (device->name == command.name) return result;
     device->name = command.name;
     Put(std::move(key), {epoch, NextAccountVersion(command.user)}, EncodeDevice(*device));

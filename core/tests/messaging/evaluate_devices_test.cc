@@ -206,6 +206,15 @@ TEST(TrimInboxTest, KeepsForAUserWithoutADeviceAndForgetsAGoneOne) {
   EXPECT_EQ(talk.KeptAfterTrim(), 0u) << "device 1 is gone";
 }
 
+TEST(TrimInboxTest, AGoneDeviceThatRegistersAgainHoldsWhatIsThere) {
+  Talk talk;
+  talk.Register(1);
+  talk.Say(2);
+  talk.world.Pass(hours(101));
+  EXPECT_EQ(talk.Register(1).device, DeviceNumber(1));
+  EXPECT_EQ(talk.KeptAfterTrim(), 2u);
+}
+
 TEST(TrimInboxTest, ALongRetentionHoldsWithoutADeviceToo) {
   MessagingOptions options = Lazy();
   options.inbox_retention = 2 * options.device_gone_after;
