@@ -54,7 +54,9 @@ CommandResult Evaluator::Impl::Create(AccountInfo account) {
   if (const auto bytes = view.FindLive(key); bytes.has_value()) {
     const auto existing = DecodeAccount(*bytes);
     if (existing.has_value() && existing->kind == account.kind && existing->name == account.name) {
-      return result;
+      if (existing->owner == account.owner) return result;
+      return Refused(Status::Taken(
+          uin, fmt::format("group {} exists already, with another owner", uin.value())));
     }
     return Refused(Status::Taken(
         uin, fmt::format("uin {} is an account of another name or kind already; take a fresh uin",

@@ -59,6 +59,14 @@ TEST(OwnedGroupsTest, BeginWithTheirOwner) {
   EXPECT_EQ(club.Group(CreateGroup{fresh, "x", Uin(), ""}).status.code(), Code::kBadRequest);
 }
 
+// Who finds a name bound and no group finishes it as his own: then who had begun has none.
+TEST(OwnedGroupsTest, OfTwoWhoCreateOneTheSecondIsTold) {
+  Club club;
+  EXPECT_EQ(club.Group(CreateGroup{club.group, "club", club.bob, "The Club"}).status.code(),
+            Code::kTaken);
+  EXPECT_EQ(club.account().owner, club.alice);
+}
+
 TEST(OwnedGroupsTest, EveryChangeIsAnEventAtItsPlaceForWhoIsAMember) {
   Club club;
   EXPECT_TRUE(club.Group(JoinGroup{club.group, club.bob}).changed);
