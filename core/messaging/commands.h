@@ -20,7 +20,7 @@ inline constexpr uint64_t kBodyBytesMax = 64 << 10;
 inline constexpr uint64_t kNameBytesMax = 64;
 // A remark, a device's name, a group's title, the words of who asks.
 inline constexpr uint64_t kLabelBytesMax = 256;
-inline constexpr uint64_t kContactsMax = 10'000;       // of one user, whatever their state
+inline constexpr uint64_t kContactsMax = 10'000;       // of one user, but for those that have ended
 inline constexpr uint64_t kConversationsMax = 10'000;  // of one user, with positions
 // Records (records.h).
 inline constexpr uint64_t kRecordTableNameMax = 32;

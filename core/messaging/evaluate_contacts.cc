@@ -3,6 +3,21 @@
 #include "core/messaging/evaluator_impl.h"
 
 namespace homeport::core {
+namespace {
+
+// The row of a relation that has ended stays for its stamps, and is not counted.
+bool TakesPlace(const Contact& contact) {
+  return contact.relation() != Relation::kNone || contact.blocked || !contact.remark.empty();
+}
+
+Intent Telling(ContactChange change) {
+  Intent intent;
+  intent.kind = IntentKind::kContact;
+  intent.contact = std::move(change);
+  return intent;
+}
+
+}  // namespace
 
 // Contacts: what a user does about its own half of a relation, and what it hears of the other half
 // (contact.h, docs/messaging.md).
@@ -17,9 +32,10 @@ bool Evaluator::Impl::Blocks(Uin user, Uin peer) const {
   return contact.has_value() && contact->blocked;
 }
 
-void Evaluator::Impl::PutContact(Uin user, Uin peer, Contact contact, bool is_new, bool own) {
+void Evaluator::Impl::PutContact(Uin user, Uin peer, Contact contact, bool own) {
   Counters& counters = Count(user);
-  if (is_new) ++counters.contact_rows;
+  counters.contact_rows += TakesPlace(contact);
+  counters.contact_rows -= TakesPlace(FindContact(user, peer).value_or(Contact{}));
   contact.changed_at_ms = now_ms();
   const Stamp stamp{view.ResidenceOf(user).at.epoch, Version(++counters.contacts)};
   if (own) contact.own_at = stamp;
@@ -42,27 +58,20 @@ CommandResult Evaluator::Impl::ChangeContact(
     const std::function<bool(Contact*, MastershipEpoch)>& change) {
   if (Status bad = CheckContact(user, peer); !bad.ok()) return Refused(std::move(bad));
   if (Status bad = CheckLabel(words, "this text"); !bad.ok()) return Refused(std::move(bad));
-  std::optional<Contact> known = FindContact(user, peer);
-  const bool is_new = !known.has_value();
-  Contact contact = std::move(known).value_or(Contact{});
+  Contact contact = FindContact(user, peer).value_or(Contact{});
   const Contact before = contact;
   CommandResult result;
   if (!change(&contact, view.ResidenceOf(user).at.epoch)) return result;
-  if (is_new && view.CountersOf(user).contact_rows >= kContactsMax) {
+  if (!TakesPlace(before) && view.CountersOf(user).contact_rows >= kContactsMax) {
     return Refused(Status::TooLarge(kContactsMax,
                                     fmt::format("a user has at most {} contacts", kContactsMax)));
   }
   result.changed = true;
   if (contact.mine != before.mine) {
-    Intent intent;
-    intent.kind = IntentKind::kContact;
-    intent.contact = {user, contact.mine, std::string(words)};
-    const HomeOf to = view.ResidenceOf(peer).at;
-    draft->AddIntent(std::move(intent),
-                     {{to.home, ShardOf(peer, options.shards), to.epoch, {peer}}});
+    SendTo(peer, view.ResidenceOf(peer).at, Telling({user, contact.mine, std::string(words)}));
   }
   const bool own = contact.blocked != before.blocked || contact.remark != before.remark;
-  PutContact(user, peer, std::move(contact), is_new, own);
+  PutContact(user, peer, std::move(contact), own);
   return result;
 }
 
@@ -95,14 +104,19 @@ CommandResult Evaluator::Impl::operator()(const RemarkContact& command) {
 }
 
 void Evaluator::Impl::LearnContact(Uin user, const ContactChange& change) {
-  std::optional<Contact> known = FindContact(user, change.from);
-  const bool is_new = !known.has_value();
+  Contact contact = FindContact(user, change.from).value_or(Contact{});
   // Strangers fill only half of a user's list.
-  if (is_new && view.CountersOf(user).contact_rows >= kContactsMax / 2) return;
-  Contact contact = std::move(known).value_or(Contact{});
+  const bool stranger_asks = change.half.wants && !TakesPlace(contact);
+  if (stranger_asks && view.CountersOf(user).contact_rows >= kContactsMax / 2) return;
   if (!Learn(&contact, change.half)) return;
   if (change.half.wants) contact.text = contact.blocked ? "" : change.text;
-  PutContact(user, change.from, std::move(contact), is_new);
+  // So the user's own request may have been dropped there: the peer's row, which came with this
+  // intent, tells. If the request is only on its way, it is learned once all the same.
+  const Stamp heard = FindContact(change.from, user).value_or(Contact{}).peers.at;
+  if (contact.mine.wants && heard < contact.mine.at) {
+    SendTo(change.from, view.ResidenceOf(change.from).at, Telling({user, contact.mine, ""}));
+  }
+  PutContact(user, change.from, std::move(contact));
 }
 
 }  // namespace homeport::core

@@ -316,11 +316,10 @@ Status Evaluator::Impl::TakeRow(Uin owner, const TailRow& row) {
       const auto theirs = DecodeContact(row.value);
       if (row.deleted || !theirs.has_value()) break;
       const Uin peer = PeerOfKey(row.key);
-      const auto ours = FindContact(owner, peer);
-      Contact contact = ours.value_or(Contact());
+      Contact contact = FindContact(owner, peer).value_or(Contact());
       contact.blocked = theirs->blocked;
       contact.remark = theirs->remark;
-      PutContact(owner, peer, std::move(contact), !ours.has_value(), true);
+      PutContact(owner, peer, std::move(contact), true);
       return {};
     }
     default:
@@ -519,13 +518,12 @@ void Evaluator::Impl::TakeDevice(Uin user, const TailRow& row, const TailNews& n
 
 // The newest half wins, as everywhere (contact.h).
 void Evaluator::Impl::LearnHalves(Uin user, Uin peer, const Contact& theirs) {
-  const std::optional<Contact> known = FindContact(user, peer);
-  Contact contact = known.value_or(Contact());
+  Contact contact = FindContact(user, peer).value_or(Contact());
   const bool is_new = theirs.mine.at > contact.mine.at;
   if (is_new) contact.mine = theirs.mine;
   const bool hears = Learn(&contact, theirs.peers);
   if (hears) contact.text = theirs.text;
-  if (is_new || hears) PutContact(user, peer, std::move(contact), !known.has_value());
+  if (is_new || hears) PutContact(user, peer, std::move(contact));
 }
 
 // Of all that its owner did with a name, wherever that was, the last counts: that with the highest

@@ -287,7 +287,7 @@ struct Evaluator::Impl {
   bool Blocks(Uin user, Uin peer) const;
   Status CheckContact(Uin user, Uin peer);
   // `own`: the user blocks, or remarks, otherwise than before.
-  void PutContact(Uin user, Uin peer, Contact contact, bool is_new, bool own = false);
+  void PutContact(Uin user, Uin peer, Contact contact, bool own = false);
   CommandResult ChangeContact(Uin user, Uin peer, std::string_view words,
                               const std::function<bool(Contact*, MastershipEpoch)>& change);
   void LearnContact(Uin user, const ContactChange& change);

@@ -31,8 +31,8 @@ struct Counters {
   Stamp floor;            // the inbox begins after it
   DeviceNumber last_device;
   std::vector<DevicePosition> devices = {};  // by number, ascending
-  uint32_t contact_rows = 0;
-  bool unparking = false;  // parked intents are left: what arrives is parked behind them
+  uint32_t contact_rows = 0;  // that take a place: with a relation, a block or a remark
+  bool unparking = false;     // parked intents are left: what arrives is parked behind them
   uint32_t conversation_rows = 0;
   Stamp told = {};       // senders were told of what was delivered up to here
   bool telling = false;  // more of it is told by and by

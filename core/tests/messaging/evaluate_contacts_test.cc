@@ -160,6 +160,51 @@ TEST(ContactsTest, AreLimitedAndStrangersFillOnlyHalf) {
   EXPECT_EQ(pages, 12u);
 }
 
+// Strangers ask bob until no more of them are heard. Answers the first.
+Uin FillWithStrangers(Pair* pair) {
+  const auto stranger = [](uint64_t i) { return Uin(MakeId(Incarnation(7), 1000 + i)); };
+  const ShardId shard = ShardOf(pair->bob, kShards);
+  for (uint64_t i = 0; i < kContactsMax / 2; ++i) {
+    Intent ask;
+    ask.kind = IntentKind::kContact;
+    ask.contact = {stranger(i), {{{}, Version(1)}, true, {}}, ""};
+    pair->world.Open(1, shard).Consume(
+        StreamId(Incarnation(7), shard), Seq(1 + i), 0,
+        EncodePendingIntent({pair->world.IncarnationOf(1), shard, {}, {pair->bob}}, ask));
+  }
+  Finish(pair->world, 1, shard);
+  return stranger(0);
+}
+
+Relation RelationOfBobToAlice(Pair& pair) {
+  const auto row =
+      ReadLive(pair.world.store(1), ContactKey(ShardOf(pair.bob, kShards), pair.bob, pair.alice));
+  return row.has_value() ? DecodeContact(*row).value().relation() : Relation::kNone;
+}
+
+TEST(ContactsTest, WhoIsDeclinedFreesAPlace) {
+  Pair pair;
+  EXPECT_TRUE(pair.Bob(DeleteContact{pair.bob, FillWithStrangers(&pair)}).changed);
+  EXPECT_TRUE(pair.Alice(AskContact{pair.alice, pair.bob, ""}).changed);
+  pair.world.Settle();
+  EXPECT_EQ(RelationOfBobToAlice(pair), Relation::kAsking);
+}
+
+// She saw a friend and he an open request, and no acceptance of hers changed that.
+TEST(ContactsTest, ARequestThatWasDroppedCountsWhenItsReceiverAsksToo) {
+  Pair pair;
+  FillWithStrangers(&pair);
+  EXPECT_TRUE(pair.Alice(AskContact{pair.alice, pair.bob, ""}).changed);
+  EXPECT_TRUE(pair.Alice(DeleteContact{pair.alice, pair.bob}).changed);
+  EXPECT_TRUE(pair.Alice(AskContact{pair.alice, pair.bob, ""}).changed);
+  pair.world.Settle();
+  EXPECT_EQ(RelationOfBobToAlice(pair), Relation::kNone) << "a row is no place in the list";
+  EXPECT_TRUE(pair.Bob(AskContact{pair.bob, pair.alice, ""}).changed);
+  pair.world.Settle();
+  EXPECT_EQ(pair.RelationOf(0, pair.alice), Relation::kFriends);
+  EXPECT_EQ(RelationOfBobToAlice(pair), Relation::kFriends);
+}
+
 // Whatever two users do at the same time, both sides show the same in the end, and a device that
 // syncs now and then ends with what is there.
 TEST(ContactsTest, BothSidesAgreeAfterAnythingAndDevicesFollow) {
