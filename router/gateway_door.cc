@@ -12,11 +12,12 @@ using core::Status;
 void GatewayDoor::OnRequest(Instant now, ClientPeer peer, std::string bytes, DoorOutput* out) {
   ++stats_.requests;
   const auto number = NumberOf(bytes);
-  if (!number || bytes.size() > kRequestBytesMax) {
+  const RequestFate fate = FateOf(bytes);
+  if (!number || fate == RequestFate::kUnreadable || bytes.size() > kRequestBytesMax) {
     ++stats_.malformed;
     return;
   }
-  if (IsCancel(bytes)) return Cancel({peer, *number}, std::move(bytes), out);
+  if (fate == RequestFate::kCancels) return Cancel({peer, *number}, std::move(bytes), out);
   const auto refuse = [&](const Status& why) {
     out->replies.push_back({peer, EncodeResponse(*number, why)});
   };

@@ -59,13 +59,13 @@ void SetNumber(std::string* message, uint64_t number) {
   }
 }
 
-bool IsCancel(std::string_view request) {
-  bool is_cancel = false;
+RequestFate FateOf(std::string_view request) {
+  RequestFate fate = RequestFate::kUnreadable;
   const core::Status read = core::Decode<wire::Request>(request, [&](wire::Request::Reader root) {
-    is_cancel = root.isCancel();
+    fate = root.isCancel() ? RequestFate::kCancels : RequestFate::kAnswered;
     return core::Status();
   });
-  return read.ok() && is_cancel;
+  return read.ok() ? fate : RequestFate::kUnreadable;
 }
 
 }  // namespace homeport::router

@@ -1,7 +1,7 @@
 // Renumber: the number of an encoded Request or Response (client.capnp), read and changed in place.
 //
 // `number` keeps its place in every version, so that who passes messages on need not know what is
-// in them, but for the one request that has no number of its own. Pure; thread safe.
+// in them, but for whether it is answered. Pure; thread safe.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,12 @@ namespace homeport::router {
 std::optional<uint64_t> NumberOf(std::string_view message);
 // REQUIRES: NumberOf(*message).
 void SetNumber(std::string* message, uint64_t number);
-// A Request that takes back the one with its number, and is never answered.
-bool IsCancel(std::string_view request);
+// What a gateway does with a Request.
+enum class RequestFate : uint8_t {
+  kAnswered,
+  kCancels,     // the one with its number; not answered
+  kUnreadable,  // it finds no number to answer under
+};
+RequestFate FateOf(std::string_view request);
 
 }  // namespace homeport::router

@@ -169,12 +169,13 @@ TEST_F(GatewayDoorTest, DropsAndCountsWhatHasNoNumber) {
   DoorOutput out;
   for (const std::string& bytes :
        {std::string(), std::string("hello!!!"), std::string(100, 'x'),
+        EncodeRequest(1, HelloRequest{}) + "x",  // in which a gateway finds none, and says nothing
         EncodeRequest(1, core::Send(Uin(1), 1, Uin(2), std::string(300000, 'x')))}) {
     door.OnRequest(At(0), ClientPeer(1), bytes, &out);
   }
   door.OnAnswer("", &out);
   EXPECT_TRUE(out.requests.empty() && out.replies.empty());
-  EXPECT_EQ(door.stats().malformed, 5u);
+  EXPECT_EQ(door.stats().malformed, 6u);
 }
 
 TEST_F(GatewayDoorTest, LimitsEachConnection) {
