@@ -63,6 +63,7 @@ class FrontHub {
   const HttpFrontOptions options;
   FrontMeters meters;
   KeyedBuckets addresses;
+  std::unordered_map<uint64_t, size_t> connections_of;  // by address; outlives the handlers of `io`
   boost::asio::io_context io{1};
 
  private:

@@ -43,6 +43,7 @@ namespace {
 
 constexpr size_t kHeadBytesMax = 8 << 10;
 constexpr size_t kBufferBytesMax = 16 << 10;  // of what is read and not yet parsed
+constexpr size_t kConnectionsPerRate = 100;   // of one address, for each of api_rate
 constexpr auto kQuietMax = std::chrono::seconds(60);
 constexpr auto kHandshakeMax = std::chrono::seconds(10);
 constexpr auto kCloseMax = std::chrono::seconds(2);
@@ -57,9 +58,9 @@ constexpr const char* kForwardField = "Homeport-Forward";
 constexpr const char* kHomeField = "Homeport-Home";
 
 // Whose requests count together: of IPv6 a client has 64 bits to choose from.
-uint64_t AddressOf(const beast::tcp_stream& stream) {
+uint64_t AddressOf(const tcp::socket& socket) {
   error_code failed;
-  const asio::ip::address address = stream.socket().remote_endpoint(failed).address();
+  const asio::ip::address address = socket.remote_endpoint(failed).address();
   if (failed) return 0;
   if (address.is_v4()) return address.to_v4().to_uint();
   const asio::ip::address_v6 v6 = address.to_v6();
@@ -69,7 +70,7 @@ uint64_t AddressOf(const beast::tcp_stream& stream) {
   return network;
 }
 
-// One of the connections, as long as it lives.
+// One of the streams or connections, as long as it lives.
 class Counted {
  public:
   explicit Counted(prometheus::Gauge& gauge) : gauge_(gauge) { gauge_.Increment(); }
@@ -81,14 +82,38 @@ class Counted {
   prometheus::Gauge& gauge_;
 };
 
+// A connection's place among all, and among those of its address.
+class Place {
+ public:
+  Place(FrontHub* hub, uint64_t address)
+      : hub_(hub), address_(address), counted_(hub->meters.connections) {
+    ++hub_->connections_of[address_];
+  }
+  ~Place() {
+    if (--hub_->connections_of[address_] == 0) hub_->connections_of.erase(address_);
+  }
+  static bool IsLeft(const FrontHub& hub, uint64_t address) {
+    const auto open = static_cast<size_t>(hub.meters.connections.Value());
+    const auto own = hub.connections_of.find(address);
+    const size_t own_max = kConnectionsPerRate * hub.options.config.api_rate;
+    return open < hub.options.connections_max &&
+           (own_max == 0 || own == hub.connections_of.end() || own->second < own_max);
+  }
+
+ private:
+  FrontHub* const hub_;
+  const uint64_t address_;
+  const Counted counted_;
+};
+
 // ---- WebSocket
 
 class Stream : public std::enable_shared_from_this<Stream> {
  public:
-  Stream(FrontHub* hub, std::shared_ptr<Counted> connection, beast::tcp_stream stream,
+  Stream(FrontHub* hub, std::shared_ptr<Place> place, beast::tcp_stream stream,
          const ConnectionBucket& bucket)
       : hub_(hub),
-        connection_(std::move(connection)),
+        place_(std::move(place)),
         counted_(hub->meters.streams),
         socket_(std::move(stream)),
         session_({}, &hub->options.config, bucket),
@@ -209,7 +234,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   }
 
   FrontHub* const hub_;
-  const std::shared_ptr<Counted> connection_;
+  const std::shared_ptr<Place> place_;
   const Counted counted_;
   websocket::stream<beast::tcp_stream, false> socket_;
   beast::flat_buffer buffer_;
@@ -227,11 +252,11 @@ class Stream : public std::enable_shared_from_this<Stream> {
 
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  Connection(FrontHub* hub, tcp::socket socket)
+  Connection(FrontHub* hub, tcp::socket socket, uint64_t address)
       : hub_(hub),
-        counted_(std::make_shared<Counted>(hub->meters.connections)),
+        place_(std::make_shared<Place>(hub, address)),
         stream_(std::move(socket)),
-        bucket_(hub->options.config.api_rate, &hub->addresses, AddressOf(stream_)) {}
+        bucket_(hub->options.config.api_rate, &hub->addresses, address) {}
 
   void Read() {
     buffer_.shrink_to_fit();
@@ -239,15 +264,35 @@ class Connection : public std::enable_shared_from_this<Connection> {
     parser_->header_limit(kHeadBytesMax);
     parser_->body_limit(kApiBodyBytesMax);
     stream_.expires_after(kQuietMax);
-    http::async_read_header(
-        stream_, buffer_, *parser_,
-        [self = shared_from_this()](error_code failed, size_t) { self->OnHead(failed); });
+    is_head_ = false;
+    ReadHead(0);
   }
 
  private:
   using Request = http::request<http::string_body>;
   using Reply = http::response<http::string_body>;
 
+  // Not http::async_read_header: Beast 1.81 holds each read against header_limit, not their sum.
+  void ReadHead(size_t parsed) {
+    error_code state = http::error::need_more;
+    if (buffer_.size() > 0) {
+      const size_t taken = parser_->put(buffer_.data(), state);
+      buffer_.consume(taken);
+      parsed += taken;
+    }
+    const bool needs_more = state == http::error::need_more;
+    const size_t head_bytes_min = parsed + (needs_more ? buffer_.size() + 1 : 0);
+    if (head_bytes_min > kHeadBytesMax) return OnHead(http::error::header_limit);
+    if (!needs_more) return OnHead(state);
+    stream_.async_read_some(buffer_.prepare(beast::read_size(buffer_, kHeadBytesMax)),
+                            [self = shared_from_this(), parsed](error_code failed, size_t size) {
+                              self->buffer_.commit(size);
+                              if (!failed) return self->ReadHead(parsed);
+                              const bool is_cut =
+                                  failed == asio::error::eof && self->parser_->got_some();
+                              self->OnHead(is_cut ? http::error::partial_message : failed);
+                            });
+  }
   // Some clients send a body only when they are told to (RFC 9110, section 10.1.1).
   void OnHead(error_code failed) {
     if (failed || parser_->is_done()) return OnRead(failed);
@@ -288,6 +333,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     hub_->meters.requests.Increment();
     version_ = request.version();
     keep_alive_ = request.keep_alive();
+    is_head_ = request.method() == http::verb::head;
     const auto origin = hub_->AllowedOrigin(View(request[http::field::origin]));
     origin_ = origin.value_or("");
     if (!origin) {
@@ -305,7 +351,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
       if (!websocket::is_upgrade(request)) {
         return Refuse(426, Status::BadRequest("this is for WebSockets"));
       }
-      return std::make_shared<Stream>(hub_, counted_, std::move(stream_), bucket_)->Start(request);
+      return std::make_shared<Stream>(hub_, place_, std::move(stream_), bucket_)->Start(request);
     }
     auto read = ReadApiRequest(View(request.method_string()), target, request.body());
     if (const auto* refused = std::get_if<ApiError>(&read)) {
@@ -375,6 +421,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     }
     reply.body() = std::move(body);
     reply.prepare_payload();
+    if (is_head_) reply.body().clear();  // its client would take it for the next answer
     return reply;
   }
   void Refuse(int http_status, const Status& why, const std::string& allow = "") {
@@ -424,7 +471,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   static std::string_view View(beast::string_view text) { return {text.data(), text.size()}; }
 
   FrontHub* const hub_;
-  const std::shared_ptr<Counted> counted_;
+  const std::shared_ptr<Place> place_;
   beast::tcp_stream stream_;
   beast::flat_buffer buffer_{kBufferBytesMax};
   std::optional<http::request_parser<http::string_body>> parser_;
@@ -435,6 +482,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::string origin_;
   unsigned version_ = 11;
   bool keep_alive_ = false;
+  bool is_head_ = false;  // the request's method
 };
 
 // ---- the front
@@ -485,13 +533,12 @@ class HttpFrontThread final : public HttpFront {
     acceptor_.async_accept([this](error_code failed, tcp::socket socket) {
       if (failed == asio::error::operation_aborted) return;
       if (failed) return AcceptLater();
-      const auto open = static_cast<size_t>(hub_.meters.connections.Value());
-      const bool is_full = open >= hub_.options.connections_max;
-      if (is_full || core::IsReservedDescriptor(socket.native_handle())) {
+      const uint64_t address = AddressOf(socket);
+      if (!Place::IsLeft(hub_, address) || core::IsReservedDescriptor(socket.native_handle())) {
         hub_.meters.refused.Increment();
       } else {
         socket.set_option(tcp::no_delay(true), failed);  // news must not wait behind an answer
-        std::make_shared<Connection>(&hub_, std::move(socket))->Read();
+        std::make_shared<Connection>(&hub_, std::move(socket), address)->Read();
       }
       Accept();
     });

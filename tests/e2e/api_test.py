@@ -346,9 +346,11 @@ def malformed_http(urls, seed):
             (b"GET\r\n\r\n", 400),
             (b"GET /v1/hello HTTP/9.9\r\n\r\n", 400),
             (b"GET / HTTP/1.1\r\nno colon here\r\n\r\n", 400),
-            (get + b"X: " + b"y" * 20000 + b"\r\n\r\n", None),
-            (get + b"".join(b"X%d: y\r\n" % i for i in range(5000)) + b"\r\n", None),
-            (b"GET /" + b"a" * 20000 + b" HTTP/1.1\r\n\r\n", None),
+            (get + b"X: " + b"y" * 20000 + b"\r\n\r\n", 431),
+            (get + b"".join(b"X%d: y\r\n" % i for i in range(5000)) + b"\r\n", 431),
+            (b"GET /a HTTP/1.1\r\n" + b"a:\r\n" * 5000 + b"\r\n", 431),  # each read ends 3 bytes into a field
+            (b"GET /" + b"a" * 20000 + b" HTTP/1.1\r\n\r\n", 431),
+            (get + b"X: " + b"y" * 8000 + b"\r\n\r\n", 200),
             (b"POST /v1/send HTTP/1.1\r\nContent-Length: 99999999999999999999\r\n\r\n", 400),
             (b"POST /v1/send HTTP/1.1\r\nContent-Length: 600000\r\n\r\n" + b"x" * 600000, 413),
             (b"POST /v1/send HTTP/1.1\r\nContent-Length: -1\r\n\r\n", 400),
@@ -371,6 +373,8 @@ def malformed_http(urls, seed):
     # Several requests in one go are answered in their order, one after the other.
     answer = raw_http(urls["sh"], get + b"\r\n" + b"GET /none HTTP/1.1\r\nHost: x\r\n\r\n" + get + b"Connection: close\r\n\r\n")
     c.check(re.findall(rb"HTTP/1.1 (\d+)", answer) == [b"200", b"404", b"200"], answer)
+    answer = raw_http(urls["sh"], b"HEAD /v1/hello HTTP/1.1\r\nHost: x\r\n\r\n" + get + b"\r\n")
+    c.check(answer.split(b"\r\n\r\n")[1].startswith(b"HTTP/1.1 200 ") and answer.endswith(b"}"), f"no body for HEAD: {answer}")
 
 
 def waits_to_continue(urls, alice):

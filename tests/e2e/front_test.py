@@ -88,6 +88,16 @@ def an_address_is_limited(url):
     c.check(status == 429 and "this address" in answer["detail"], answer)
 
 
+def an_address_cannot_take_all_connections(cluster, url):
+    c.wait_for("no connection is left", lambda: metric(cluster, "api_connections") == 0)
+    socks = [connect(url, b"") for _ in range(100 * RATE + 1)]
+    c.check(socks[-1].recv(1) == b"", "one too many is closed")
+    c.check(metric(cluster, "api_connections") == 100 * RATE, "the others stay")
+    for sock in socks:
+        sock.close()
+    c.wait_for("they are gone", lambda: metric(cluster, "api_connections") == 0)
+
+
 def nobody_is_no_receiver(cluster, urls, alice, bob):
     sh = api.Api(urls["sh"])
 
@@ -110,6 +120,7 @@ def main():
         who_hangs_up_holds_nothing(cluster, urls["sh"], news)
         what_comes_behind_is_kept(cluster, urls["sh"], alice, news)
         nobody_is_no_receiver(cluster, urls, alice, bob)
+        an_address_cannot_take_all_connections(cluster, urls["sh"])
         an_address_is_limited(urls["sh"])
 
 
