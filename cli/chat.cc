@@ -42,15 +42,20 @@ constexpr const char* kHowToChoose = "`/to USER` or `/group GROUP` says it";
 // The lines of stdin, as they come.
 class StdinLines {
  public:
+  struct Line {
+    std::string text;
+    bool is_rest = false;  // of one that was cut
+  };
   // What has come; without waiting. A last line may lack its LF. One line has at most a body's
-  // bytes: what is longer is cut there.
-  std::optional<std::string> Next() {
+  // bytes: what is longer is cut between two characters.
+  std::optional<Line> Next() {
     while (true) {
       const size_t end = std::min(read_.find('\n'), core::kBodyBytesMax);
       if (end < read_.size() || (ended_ && !read_.empty())) {
-        std::string line = read_.substr(0, end);
         const bool has_lf = end < read_.size() && read_[end] == '\n';
-        read_.erase(0, line.size() + (has_lf ? 1 : 0));
+        const bool cuts = end < read_.size() && !has_lf;
+        Line line{read_.substr(0, cuts ? CharacterAt(end) : end), std::exchange(was_cut_, cuts)};
+        read_.erase(0, line.text.size() + (has_lf ? 1 : 0));
         return line;
       }
       if (ended_ || !Read()) return std::nullopt;
@@ -59,6 +64,11 @@ class StdinLines {
   bool ended() const { return ended_ && read_.empty(); }
 
  private:
+  // Where the UTF-8 character begins that this byte is of.
+  size_t CharacterAt(size_t at) const {
+    for (int more = 3; more > 0 && (read_[at] & 0xc0) == 0x80; --more) --at;
+    return at;
+  }
   bool Read() {
     pollfd in{STDIN_FILENO, POLLIN, 0};
     if (::poll(&in, 1, 0) <= 0) return false;
@@ -74,6 +84,7 @@ class StdinLines {
 
   std::string read_;
   bool ended_ = false;
+  bool was_cut_ = false;
 };
 
 // "/to bob" and "/group club" say whom the lines after them go to, where the command did not.
@@ -92,9 +103,9 @@ class Chat {
   Status Run() {
     while (true) {
       while (session_.queued().size() < kQueuedMax) {
-        std::optional<std::string> line = stdin_.Next();
+        const std::optional<StdinLines::Line> line = stdin_.Next();
         if (!line) break;
-        if (!line->empty()) RETURN_IF_ERROR(Take(*line));
+        if (!line->text.empty()) RETURN_IF_ERROR(Take(line->text, chooses_ && !line->is_rest));
       }
       if (stdin_.ended() && session_.queued().empty()) return session_.Sync();
       RETURN_IF_ERROR(session_.Work(kStdinLookedAtEvery));
@@ -103,10 +114,10 @@ class Chat {
   bool failed() const { return failed_; }
 
  private:
-  Status Take(const std::string& line) {
-    if (chooses_ && line.starts_with(kToUser)) {
+  Status Take(const std::string& line, bool may_choose) {
+    if (may_choose && line.starts_with(kToUser)) {
       Choose(AccountKind::kUser, line.substr(kToUser.size()));
-    } else if (chooses_ && line.starts_with(kToGroup)) {
+    } else if (may_choose && line.starts_with(kToGroup)) {
       Choose(AccountKind::kGroup, line.substr(kToGroup.size()));
     } else if (!to_) {
       failed_ = true;

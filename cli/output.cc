@@ -98,12 +98,18 @@ void Table::Print() const {
 std::string Printable(std::string_view bytes) {
   const bool utf8 = IsUtf8(bytes);
   std::string text;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x20 || byte == 0x7f || (byte >= 0x80 && !utf8)) {
+  // U+0080 to U+009F: terminals obey them as they do an escape and a letter.
+  const auto begins_c1 = [&](size_t at) {
+    return bytes[at] == '\xc2' && static_cast<unsigned char>(bytes[at + 1]) < 0xa0;
+  };
+  for (size_t at = 0; at < bytes.size(); ++at) {
+    const auto byte = static_cast<unsigned char>(bytes[at]);
+    const bool is_unfit = byte >= 0x80 ? !utf8 || begins_c1(at) || (at > 0 && begins_c1(at - 1))
+                                       : byte < 0x20 || byte == 0x7f;
+    if (is_unfit) {
       text += fmt::format("\\x{:02x}", byte);
     } else {
-      text += c;
+      text += bytes[at];
     }
   }
   return text;

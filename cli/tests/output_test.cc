@@ -68,6 +68,8 @@ TEST(PrintableTest, NothingReachesATerminalThatItWouldObey) {
   EXPECT_EQ(Printable("a\x1b[2J\x7f"), "a\\x1b[2J\\x7f");
   EXPECT_EQ(Printable("\xc3\xa9"), "\xc3\xa9");
   EXPECT_EQ(Printable("\xc3"), "\\xc3");
+  EXPECT_EQ(Printable("\u009b2J\u0080"), "\\xc2\\x9b2J\\xc2\\x80");
+  EXPECT_EQ(Printable("\u00a0\u00db"), "\u00a0\u00db");
 }
 
 TEST(TableTest, ColumnsAreAsWideAsTheirWidestCell) {
