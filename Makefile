@@ -26,6 +26,7 @@ demo: build  ## Three regions on this machine, a story through them, and a check
 
 test: configure fuzzer  ## All tests; those that need Chromium, etcd, libfaketime or containers skip without it
 	@scripts/install-deps.sh chromium chromium-driver || echo "make: no Chromium: the browser test will skip" >&2
+	@scripts/install-deps.sh python3-yaml python3-jsonschema || echo "make: no jsonschema: answers are not held against the OpenAPI file" >&2
 	@scripts/install-deps.sh etcd-server || echo "make: no etcd: its tests will skip" >&2
 	@scripts/install-deps.sh libfaketime || echo "make: no libfaketime: the test with a wrong clock will skip" >&2
 	@$(MAKE) --no-print-directory docker-deps || echo "make: no Docker: the test in containers will skip" >&2

@@ -396,6 +396,7 @@ components:
       content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}
   schemas:
     Id: {type: string, pattern: "^[0-9]{1,20}$", example: "281474976710657"}
+    IdOrNull: {type: string, nullable: true, pattern: "^[0-9]{1,20}$"}
     Kind: {type: string, enum: [user, group]}
     Epoch:
       type: object
@@ -521,7 +522,7 @@ components:
       description: with is a user or a group
       properties: {with: {$ref: "#/components/schemas/Id"}, through: {$ref: "#/components/schemas/Place"}}
     DeviceNumber: {type: object, properties: {device: {type: integer}}}
-    Changed: {type: object, properties: {changed: {type: boolean}}}
+    Changed: {type: object, required: [changed], properties: {changed: {type: boolean}}}
     ClaimName:
       type: object
       required: [kind, uin]
@@ -541,6 +542,7 @@ components:
         client_message_id: {allOf: [{$ref: "#/components/schemas/Id"}], description: "a random number; the same again answers the same account"}
     Account:
       type: object
+      nullable: true
       properties:
         uin: {$ref: "#/components/schemas/Id"}
         kind: {$ref: "#/components/schemas/Kind"}
@@ -550,7 +552,7 @@ components:
         epoch: {$ref: "#/components/schemas/Epoch"}
         created_at: {type: string, format: date-time}
         members: {type: integer, description: of a group}
-        owner: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}], description: "of a group; null, nobody"}
+        owner: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "of a group; null, nobody"}
         title: {type: string, description: of a group}
         title_base64: {type: string}
         closed: {type: boolean, description: of a group; only its owner adds members}
@@ -560,9 +562,10 @@ components:
           items: {$ref: "#/components/schemas/Field"}
     Resolved:
       type: object
+      required: [account, bound]
       properties:
-        account: {nullable: true, allOf: [{$ref: "#/components/schemas/Account"}]}
-        bound: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}], description: the name is bound to it; its account is not known here}
+        account: {$ref: "#/components/schemas/Account"}
+        bound: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: the name is bound to it; its account is not known here}
     Send:
       type: object
       required: [from, client_message_id]
@@ -590,7 +593,7 @@ components:
       properties:
         snapshot: {type: string}
         more: {type: boolean, description: ask again at once}
-        account: {nullable: true, allOf: [{$ref: "#/components/schemas/Account"}], description: "when it changed, with its devices"}
+        account: {allOf: [{$ref: "#/components/schemas/Account"}], description: "when it changed, with its devices"}
         devices:
           type: array
           items:
@@ -620,9 +623,9 @@ components:
           type: object
           nullable: true
           description: how far the user has read; id is null in a group, and where it is not known any more; seq is of a group
-          properties: {place: {$ref: "#/components/schemas/Place"}, id: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}]}, seq: {type: integer}}
-        peer_read: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}], description: "of the user's messages, the last one that the peer has read"}
-        peer_delivered: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}], description: the last one that a device of the peer has}
+          properties: {place: {$ref: "#/components/schemas/Place"}, id: {$ref: "#/components/schemas/IdOrNull"}, seq: {type: integer}}
+        peer_read: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "of the user's messages, the last one that the peer has read"}
+        peer_delivered: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: the last one that a device of the peer has}
     Contact:
       type: object
       properties:
@@ -643,7 +646,7 @@ components:
         sender: {$ref: "#/components/schemas/Id"}
         sender_name: {type: string}
         sender_name_base64: {type: string}
-        group: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}]}
+        group: {$ref: "#/components/schemas/IdOrNull"}
         group_name: {type: string}
         group_name_base64: {type: string}
         to: {allOf: [{$ref: "#/components/schemas/Id"}], description: "of a one-to-one message that the user sent itself, on whatever device: to whom"}
@@ -689,7 +692,7 @@ components:
       type: object
       properties:
         members: {type: array, items: {$ref: "#/components/schemas/Id"}}
-        next: {nullable: true, allOf: [{$ref: "#/components/schemas/Id"}], description: "the next page begins after this; null, there is none"}
+        next: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "the next page begins after this; null, there is none"}
     AwaitSequenced:
       type: object
       required: [sender, client_message_id]

@@ -75,7 +75,7 @@ RequestBody ReadSend(ApiArgs& args) {
   send.to_group = args.Has("group");
   if (send.to_group && args.Has("to")) args.Fail("to whom? One of to and group is needed");
   send.to = TakeUin(args, send.to_group ? "group" : "to");
-  send.body = args.TakeBytes("text", "base64");
+  send.body = args.TakeBytes("text", "base64", core::kBodyBytesMax);
   return send;
 }
 RequestBody ReadSync(ApiArgs& args) {
@@ -168,9 +168,9 @@ RequestBody ReadRecords(ApiArgs& args) {
   return records;
 }
 RequestBody ReadPutRecord(ApiArgs& args) {
-  return core::ChangeCommand(core::PutRecord{TakeUin(args, "user"), args.TakeText("table"),
-                                             args.TakeBytes("key", "key_base64"),
-                                             args.TakeBytes("value", "base64")});
+  return core::ChangeCommand(core::PutRecord{
+      TakeUin(args, "user"), args.TakeText("table"), args.TakeBytes("key", "key_base64"),
+      args.TakeBytes("value", "base64", core::kRecordBytesMax)});
 }
 RequestBody ReadDeleteRecord(ApiArgs& args) {
   return core::ChangeCommand(core::DeleteRecord{TakeUin(args, "user"), args.TakeText("table"),
@@ -360,7 +360,7 @@ std::variant<RequestBody, ApiError, NewAccount> ReadApiRequest(std::string_view 
       return account;
     }
     auto request = Read(route, std::move(*args));
-    if (!request.ok()) return ApiError{400, request.status(), ""};
+    if (!request.ok()) return ApiError{HttpStatusOf(request.status().code()), request.status(), ""};
     return std::move(*request);
   }
   if (!allow.empty()) {

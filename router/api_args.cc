@@ -18,10 +18,15 @@ using Object = nlohmann::json;
 
 namespace {
 
-// How deep brackets go, strings aside. What is no JSON is found out by the parser.
-int DepthOf(std::string_view text) {
+struct Outline {
+  int depth = 0;    // how deep brackets go
+  size_t keys = 0;  // in all objects
+};
+
+// Strings aside. What is no JSON is found out by the parser.
+Outline OutlineOf(std::string_view text) {
+  Outline outline;
   int depth = 0;
-  int deepest = 0;
   bool in_string = false;
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
@@ -31,10 +36,18 @@ int DepthOf(std::string_view text) {
       continue;
     }
     if (c == '"') in_string = true;
-    if (c == '{' || c == '[') deepest = std::max(deepest, ++depth);
+    if (c == '{' || c == '[') outline.depth = std::max(outline.depth, ++depth);
     if (c == '}' || c == ']') --depth;
+    if (c == ':') ++outline.keys;
   }
-  return deepest;
+  return outline;
+}
+
+size_t KeysIn(const Object& value) {
+  if (!value.is_structured()) return 0;
+  size_t keys = value.is_object() ? value.size() : 0;
+  for (const Object& inner : value) keys += KeysIn(inner);
+  return keys;
 }
 
 template <class Number>
@@ -50,13 +63,16 @@ std::optional<Number> ParseNumber(std::string_view text) {
 
 Result<Object> ParseApiObject(std::string_view text) {
   if (text.empty()) return Object::object();
-  if (DepthOf(text) > kApiJsonDepthMax) {
+  const Outline outline = OutlineOf(text);
+  if (outline.depth > kApiJsonDepthMax) {
     return Status::BadRequest(
         fmt::format("JSON nested deeper than {} is not read", kApiJsonDepthMax));
   }
   Object object = Object::parse(text, nullptr, /*allow_exceptions=*/false);
   if (object.is_discarded()) return Status::BadRequest("the body is not JSON");
   if (!object.is_object()) return Status::BadRequest("the body is no JSON object");
+  // The parser takes the last; a proxy that checks who may ask might have taken the first.
+  if (KeysIn(object) != outline.keys) return Status::BadRequest("a key is given twice");
   return object;
 }
 
@@ -132,6 +148,15 @@ std::string ApiArgs::TakeBytes(std::string_view key, std::string_view base64_key
   const std::optional<std::string> bytes = core::FromBase64(TakeText(base64_key));
   if (!bytes) Fail(fmt::format("{} is not base64", base64_key));
   return bytes.value_or("");
+}
+
+std::string ApiArgs::TakeBytes(std::string_view key, std::string_view base64_key, size_t max) {
+  std::string bytes = TakeBytes(key, base64_key);
+  if (bytes.size() > max && status_.ok()) {
+    status_ = Status::TooLarge(
+        max, fmt::format("{} has at most {} bytes, this one has {}", key, max, bytes.size()));
+  }
+  return bytes;
 }
 
 std::string ApiArgs::TakeBytesIfAny(std::string_view key, std::string_view base64_key) {

@@ -41,6 +41,8 @@ class ApiArgs {
   std::string TakeText(std::string_view key, std::optional<std::string> fallback = {});
   // Under `key` as UTF-8, or under `base64_key`; one of them.
   std::string TakeBytes(std::string_view key, std::string_view base64_key);
+  // kTooLarge when they are more than `max`.
+  std::string TakeBytes(std::string_view key, std::string_view base64_key, size_t max);
   // As TakeBytes; empty when it is not there.
   std::string TakeBytesIfAny(std::string_view key, std::string_view base64_key);
   bool TakeFlag(std::string_view key, bool fallback);

@@ -246,6 +246,9 @@ TEST(ApiTest, RefusesBadArgumentsNamingThem) {
   refused("[]", "object");
   refused("\"x\"", "object");
   refused("{}", "from");
+  refused("{" + good + R"(, "text": "a", "from": "2"})", "twice");
+  refused("{" + good + R"(, "text": "a", "fr\u006fm": "2"})", "twice");
+  refused("{" + good + R"(, "text": [{"a": 1, "a": 2}]})", "twice");
   refused("{" + good + "}", "text");
   refused("{" + good + R"(, "text": "a", "base64": "YQ=="})", "base64");
   refused("{" + good + R"(, "base64": "YQ"})", "base64");

@@ -14,6 +14,8 @@ class Api:
 
     Without `forward` it is told MOVED of what is at home elsewhere."""
 
+    answers = None  # a list gets (method, path, status, JSON) of all that any connection is answered
+
     def __init__(self, address, timeout=60, forward=True):
         self.always = {} if forward else {"Homeport-Forward": "no"}
         self.address = address.removeprefix("http://")
@@ -25,7 +27,10 @@ class Api:
         answer = self.connection.getresponse()
         self.headers = answer.headers
         text = answer.read()
-        return answer.status, json.loads(text) if text else None
+        value = json.loads(text) if text else None
+        if Api.answers is not None and text:
+            Api.answers.append((method, path, answer.status, json.loads(text)))
+        return answer.status, value
 
     def get(self, path):
         return self.request("GET", path)

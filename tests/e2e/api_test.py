@@ -7,6 +7,7 @@ import re
 import signal
 import socket
 import struct
+import subprocess
 import threading
 import urllib.request
 
@@ -291,9 +292,9 @@ def problems(urls, alice, bob):
     refused("POST", "/v1/send", b"[" * 100000, 400, "BAD_REQUEST", "nested")
     refused("POST", "/v1/send", {**message, "text": "x", "extra": 1}, 400, "BAD_REQUEST", "extra")
     refused("POST", "/v1/send", b'{"from": "\xff"}', 400, "BAD_REQUEST")
-    too_large = refused("POST", "/v1/send", {**message, "text": "x" * 65537}, 413, "TOO_LARGE")
-    c.check(too_large["limit"] == 65536, too_large)
-    refused("POST", "/v1/send", {**message, "text": "x" * 300000}, 413, "TOO_LARGE")
+    for size in (65537, 300000):
+        too_large = refused("POST", "/v1/send", {**message, "text": "x" * size}, 413, "TOO_LARGE")
+        c.check(too_large["limit"] == 65536, too_large)
     sh.must("POST", "/v1/send", {**message, "text": "\x01" * 65536})  # six bytes each in JSON
     refused("POST", "/v1/sync", {"user": alice, "snapshot": "forged"}, 400, "BAD_REQUEST")
     nobody = str((int(alice) >> 48 << 48) + 10**9)
@@ -546,7 +547,15 @@ def refusals():
         refused("/v1/recall", {"from": ann, "client_message_id": "1"}, "within 0 s")
 
 
+def as_documented(answers):
+    """By Debian's Python, which has Debian's modules."""
+    script = os.path.join(os.path.dirname(__file__), "openapi_check.py")
+    checked = subprocess.run(["/usr/bin/python3", script], input=json.dumps(answers).encode(), timeout=120)
+    c.check(checked.returncode == 0, "all answers are as docs/openapi.yaml says")
+
+
 def main():
+    api.Api.answers = []
     with api_cluster.start(api_origins="http://chat.example, https://other.example") as (cluster, urls):
         before = {p["pid"] for p in cluster.processes()}
         alice, bob = short_connections(cluster, urls)
@@ -569,6 +578,7 @@ def main():
         region_restarts(cluster, urls, alice, bob)
         cluster.run("verify", timeout=120)
     refusals()
+    as_documented(api.Api.answers)
 
 
 main()
