@@ -81,6 +81,7 @@ struct ZmtpRouter::Impl {
   void Flush();
   void FlushLater(uint64_t number, Connection& connection);
   void CloseUnfinished(Instant now);
+  void CloseSlowest(uint64_t spared);
   void Write(uint64_t number, Connection& connection);
   void Close(uint64_t number);
   bool Watch(int change, int fd, uint64_t number, uint32_t events) const;
@@ -209,7 +210,9 @@ bool ZmtpRouter::Impl::Take(uint64_t number, Connection& connection, std::string
   held_bytes -= std::exchange(connection.held_bytes, connection.session.held_bytes());
   if (connection.held_bytes > 0 && is_new) connection.held_since = SteadyNow();
   held_bytes += connection.held_bytes;
-  if (!is_good || held_bytes > options.held_bytes_max) return false;
+  if (!is_good) return false;
+  if (held_bytes > options.held_bytes_max) CloseSlowest(number);
+  if (held_bytes > options.held_bytes_max) return false;
   if (answer.empty() || !HasRoom(connection, kAlwaysBytes)) return true;
   connection.queue.Add(answer);
   queued_bytes += answer.size();
@@ -295,6 +298,22 @@ void ZmtpRouter::Impl::CloseUnfinished(Instant now) {
   }
   malformed += late.size();
   for (const uint64_t number : late) Close(number);
+}
+
+// Those who are longest at their message; a quarter of the room at once, since all are looked at.
+void ZmtpRouter::Impl::CloseSlowest(uint64_t spared) {
+  std::vector<std::pair<Instant, uint64_t>> holders;
+  for (const auto& [number, connection] : connections) {
+    if (connection.held_bytes > 0 && number != spared) {
+      holders.emplace_back(connection.held_since, number);
+    }
+  }
+  std::sort(holders.begin(), holders.end());
+  for (const auto& [since, number] : holders) {
+    if (held_bytes <= options.held_bytes_max / 4 * 3) return;
+    ++malformed;
+    Close(number);
+  }
 }
 
 void ZmtpRouter::Impl::Write(uint64_t number, Connection& connection) {

@@ -8,8 +8,8 @@
 // Invariants:
 //  (1) a peer's messages come in order, and go out in order, each whole or not at all
 //  (2) an idle peer holds no buffer
-//  (3) what waits for peers to read it is bounded, for each and for all, and so is what came of
-//      messages that are not whole; a peer that reads is not sent less because others do not
+//  (3) what waits for peers to read it is bounded: for each, and beyond 128 KiB each for all (Send)
+//  (4) what came of messages that are not whole is bounded for all: the slowest peers are cut off
 #pragma once
 
 #include <chrono>

@@ -25,13 +25,13 @@ void GatewayDoor::OnRequest(Instant now, ClientPeer peer, std::string bytes, Doo
     ++stats_.limited;
     return refuse(TooFast(*wait, "this connection"));
   }
+  const bool is_full = asked_.size() >= options_.requests_max;
+  if (is_congested_ || (is_full && !numbers_.contains({peer, *number}))) {
+    ++stats_.overloaded;
+    return refuse(Status::Overloaded(1000, "too many requests are under way here; try again"));
+  }
   const auto [at, is_new] = numbers_.try_emplace({peer, *number}, next_number_);
   if (is_new) {
-    if (asked_.size() >= options_.requests_max) {
-      numbers_.erase(at);
-      ++stats_.overloaded;
-      return refuse(Status::Overloaded(1000, "too many requests are under way here; try again"));
-    }
     asked_[next_number_].origin = at->first;
     ++next_number_;
   }

@@ -61,6 +61,8 @@ class GatewayDoor {
       : options_(options), buckets_(options.connection_rate) {}
 
   void OnRequest(core::Instant now, ClientPeer peer, std::string bytes, DoorOutput* out);
+  // While it is, requests are refused with kOverloaded: the gateway does not take what it is sent.
+  void SetCongested(bool is_congested) { is_congested_ = is_congested; }
   void OnAnswer(std::string bytes, DoorOutput* out);
   // The connection to the gateway is a new one.
   void Reconnected(DoorOutput* out);
@@ -87,6 +89,7 @@ class GatewayDoor {
   AskedMap asked_;
   std::set<std::pair<core::Instant, uint64_t>> by_age_;  // (forget_at, upstream number)
   uint64_t next_number_ = 1;
+  bool is_congested_ = false;
   DoorStats stats_;
 };
 

@@ -36,6 +36,7 @@ constexpr Duration kStopLookedAtEvery = std::chrono::milliseconds(50);
 constexpr Duration kLookEvery = std::chrono::seconds(1);
 constexpr Duration kSilentMax = std::chrono::seconds(5);
 constexpr uint64_t kClientQueueBytesMax = 4 << 20;  // replies (region_host.cc)
+constexpr uint64_t kUnsentBytesMax = 64 << 20;      // requests
 constexpr uint64_t kOwnNumber = 0;                  // of no client's request
 
 class GatewayHostImpl final : public GatewayHost {
@@ -91,8 +92,10 @@ class GatewayHostImpl final : public GatewayHost {
     for (int i = 0; i < kTakenPerTurn && clients_->Receive(&id, &frames); ++i) {
       const auto peer = ClientPeerOf(id);
       const bool sane = peer && frames.size() == 1;
+      door_.SetCongested(*unsent_bytes_ >= kUnsentBytesMax);
       door_.OnRequest(now, peer.value_or(ClientPeer()),
                       sane ? std::string(frames[0].view()) : std::string(), &output_);
+      SendRequests();
     }
     for (int i = 0; i < kTakenPerTurn && upstream_->Receive(&frames); ++i) {
       heard_ = now.time_since_epoch().count();
@@ -100,12 +103,21 @@ class GatewayHostImpl final : public GatewayHost {
       if (NumberOf(bytes) != kOwnNumber) door_.OnAnswer(std::move(bytes), &output_);
     }
     if (reconnects_->Take()) door_.Reconnected(&output_);
-    // What cannot be sent is asked for again by the client.
-    for (std::string& bytes : output_.requests) {
-      upstream_->Send({core::SharedBytes(std::move(bytes))});
-    }
     SendReplies();
     output_ = {};
+  }
+  // What cannot be sent is asked for again by the client. ZeroMQ bounds its queue by the number of
+  // messages alone; it lets go of their bytes when they are written.
+  void SendRequests() {
+    for (std::string& bytes : std::exchange(output_.requests, {})) {
+      *unsent_bytes_ += bytes.size();
+      const auto release = [unsent = unsent_bytes_](const std::string* sent) {
+        *unsent -= sent->size();
+        delete sent;
+      };
+      const std::shared_ptr<const std::string> owner(new std::string(std::move(bytes)), release);
+      upstream_->Send({core::SharedBytes(owner, *owner)});
+    }
   }
   // What is dropped is asked for again by the client.
   void SendReplies() {
@@ -155,6 +167,9 @@ class GatewayHostImpl final : public GatewayHost {
   const std::shared_ptr<prometheus::Registry> registry_ = std::make_shared<prometheus::Registry>();
   GatewayDoor door_;
   DoorOutput output_;
+  // Shared with ZeroMQ's thread, which may outlive this.
+  const std::shared_ptr<std::atomic<uint64_t>> unsent_bytes_ =
+      std::make_shared<std::atomic<uint64_t>>(0);
   std::unique_ptr<core::ZmtpRouter> clients_;
   std::unique_ptr<core::DealerSocket> upstream_;
   std::unique_ptr<core::Reconnects> reconnects_;

@@ -273,7 +273,7 @@ TEST_F(ZmtpRouterTest, PartsOfMessagesAreBoundedForAll) {
       ::close(std::exchange(fd, -1));
       ++closed;
     }
-    return closed == 75;
+    return closed >= 75;
   }));
   const auto dealer = Connect();
   ASSERT_TRUE(dealer->Send(Message("whole")));
@@ -281,6 +281,27 @@ TEST_F(ZmtpRouterTest, PartsOfMessagesAreBoundedForAll) {
   for (const int fd : peers) {
     if (fd >= 0) ::close(fd);
   }
+}
+
+TEST_F(ZmtpRouterTest, WhenPartsFillAllRoomTheOldestGoes) {
+  ZmtpRouterOptions options;
+  options.held_bytes_max = 1000;
+  options.handshake_max = std::chrono::hours(1);
+  router_ = Listen(std::move(options));
+  // What is whole shows that the part behind it was read.
+  const std::string part = HelloOf("") + FrameOf(0, "whole") + FrameOf(1, std::string(200, 'x'));
+  std::vector<int> peers;
+  for (int i = 0; i < 6; ++i) {
+    peers.push_back(ConnectBare(part));
+    ASSERT_TRUE(Receive());
+  }
+  ASSERT_EQ(router_->connections(), 3u);
+  EXPECT_TRUE(Eventually([&] { return IsClosed(peers.front()); }));
+  const std::string rest = FrameOf(0, "rest");
+  ASSERT_GT(::send(peers.back(), rest.data(), rest.size(), MSG_NOSIGNAL), 0);
+  ASSERT_TRUE(Receive());
+  EXPECT_EQ(frames_.back().view(), "rest");
+  for (const int fd : peers) ::close(fd);
 }
 
 TEST_F(ZmtpRouterTest, WhoDoesNotGoOnWithAMessageMakesRoomForOthers) {

@@ -6,6 +6,7 @@ import os
 import random
 import re
 import signal
+import struct
 import subprocess
 import urllib.request
 
@@ -115,6 +116,8 @@ def serve(cluster, urls, one, two):
     c.wait_for("garbage is counted", lambda: metric(one, "malformed_total") > 50)
     c.check(one.process.poll() is None, "the gateway lives")
 
+    floods_while_the_region_hangs(cluster, one)
+
     # One gateway dies: the other serves; a gateway that is stopped ends in order.
     one.end(signal.SIGKILL)
     c.check(api.Api(two.api).must("POST", "/v1/send", message) == sent, "the other one serves")
@@ -125,6 +128,22 @@ def serve(cluster, urls, one, two):
                            os.path.join(cluster.data, "cluster.toml"), "--region", "sh", "--role", "gateway"],
                           capture_output=True, timeout=60)
     c.check(done.returncode != 0 and b"--gateway" in done.stderr, done.stderr)
+
+
+def floods_while_the_region_hangs(cluster, gateway):
+    """One request again and again, 250 MB in all: the door does not keep them."""
+    words = 31250
+    request = struct.pack("<IIQQQ", 0, words, 2 << 32, 1, 7).ljust(8 + 8 * words, b"\0")  # version 1, number 7: hello
+    region = cluster.find("all", "sh")["pid"]
+    os.kill(region, signal.SIGSTOP)
+    try:
+        with zmtp.dealer(gateway.endpoint) as sock:
+            for _ in range(1000):
+                sock.sendall(zmtp.message(request))
+            c.wait_for("most are refused", lambda: metric(gateway, "overloaded_total") > 500)
+    finally:
+        os.kill(region, signal.SIGCONT)
+    homeport(cluster, gateway.config(cluster), "send", "--from", "alice", "--to", "bob", "after the flood")
 
 
 def metric(gateway, name):
