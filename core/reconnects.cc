@@ -19,7 +19,10 @@ std::unique_ptr<Reconnects> Reconnects::Watch(Context& context, const DealerSock
                            ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED) == 0,
         "a socket is watched once, under a name of its own", zmq_strerror(zmq_errno()));
   void* raw = zmq_socket(context.raw(), ZMQ_PAIR);
-  CHECK(raw != nullptr && zmq_connect(raw, endpoint.c_str()) == 0,
+  // With a limit ZeroMQ's thread would stand still at it, for all sockets, until the next Take.
+  const int unlimited = 0;
+  CHECK(raw != nullptr && zmq_setsockopt(raw, ZMQ_RCVHWM, &unlimited, sizeof unlimited) == 0 &&
+            zmq_connect(raw, endpoint.c_str()) == 0,
         "a process has fewer sockets than the context allows", zmq_strerror(zmq_errno()));
   return std::unique_ptr<Reconnects>(new Reconnects(socket.raw(), raw));
 }

@@ -4,6 +4,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cstdint>
 
 #include "core/check.h"
@@ -23,15 +24,18 @@ class Wakeup {
   // From any thread. Full means that it is awake already.
   void Wake() {
     const uint64_t one = 1;
+    unread_ += one;
     [[maybe_unused]] const ssize_t written = ::write(fd_, &one, sizeof one);
   }
+  // Makes no system call unless it was woken: loops call it in every turn.
   void Drain() {
     uint64_t count = 0;
-    [[maybe_unused]] const ssize_t read = ::read(fd_, &count, sizeof count);
+    if (unread_ > 0 && ::read(fd_, &count, sizeof count) > 0) unread_ -= count;
   }
 
  private:
   const int fd_;
+  std::atomic<uint64_t> unread_ = 0;  // never less than the descriptor counts
 };
 
 }  // namespace homeport::core

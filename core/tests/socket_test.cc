@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "core/reconnects.h"
+#include "core/wakeup.h"
 
 namespace homeport::core {
 namespace {
@@ -293,6 +294,43 @@ TEST_F(SocketTest, ADealerKnowsThatItsPeerWasRestarted) {
   EXPECT_FALSE(reconnects->Take()) << "once";
   EXPECT_TRUE(reconnects->TakeLost());
   EXPECT_FALSE(reconnects->TakeLost()) << "once";
+}
+
+// As behind a proxy whose server is down. ZeroMQ's thread stood still after 2,000 events.
+TEST_F(SocketTest, ConnectionsThatNobodyAsksAboutHoldNothingUp) {
+  const int listener = socket(AF_INET, SOCK_STREAM, 0);
+  sockaddr_in address = Loopback(0);
+  socklen_t size = sizeof address;
+  ASSERT_EQ(bind(listener, reinterpret_cast<sockaddr*>(&address), size), 0);
+  ASSERT_EQ(getsockname(listener, reinterpret_cast<sockaddr*>(&address), &size), 0);
+  ASSERT_EQ(listen(listener, 16), 0);
+  const auto dealer = ConnectTo(FreeEndpoint(), WhenDown::kQueue);
+  const auto reconnects = Reconnects::Watch(context_, *dealer);
+  const int again_after_ms = 1;
+  zmq_setsockopt(dealer->raw(), ZMQ_RECONNECT_IVL, &again_after_ms, sizeof again_after_ms);
+  const std::string endpoint = "tcp://127.0.0.1:" + std::to_string(ntohs(address.sin_port));
+  ASSERT_EQ(zmq_connect(dealer->raw(), endpoint.c_str()), 0);
+  Poller poller;
+  poller.AddFd(listener);
+  int accepted = 0;
+  for (; accepted < 2100 && poller.Wait(std::chrono::microseconds(kDeadline).count()); ++accepted) {
+    close(accept(listener, nullptr, nullptr));
+  }
+  EXPECT_EQ(accepted, 2100);
+  close(listener);
+  (void)reconnects->Take();
+}
+
+TEST(WakeupTest, IsReadableFromAnyWakeUntilTheNextDrain) {
+  Wakeup wakeup;
+  Poller poller;
+  poller.AddFd(wakeup.fd());
+  for (int wakes = 0; wakes < 4; ++wakes) {
+    for (int i = 0; i < wakes; ++i) wakeup.Wake();
+    EXPECT_EQ(poller.Wait(0), wakes > 0);
+    wakeup.Drain();
+    EXPECT_FALSE(poller.Wait(0));
+  }
 }
 
 TEST_F(SocketTest, HostNamesAreLookedUp) {
