@@ -28,6 +28,18 @@ else()
   target_link_libraries(homeport_rocksdb INTERFACE ${ROCKSDB_ARCHIVE} snappy z bz2 lz4 PkgConfig::ZSTD)
 endif()
 
+# Archives, too, of what is called many times for each message: no jump through the loader's table.
+if(NOT HOMEPORT_SANITIZE)
+  foreach(name capnp kj xxhash zstd tcmalloc_minimal)
+    find_library(${name}_ARCHIVE NAMES lib${name}.a ${name} REQUIRED)
+  endforeach()
+  set_property(TARGET CapnProto::capnp PROPERTY IMPORTED_LOCATION ${capnp_ARCHIVE})
+  set_property(TARGET CapnProto::kj PROPERTY IMPORTED_LOCATION ${kj_ARCHIVE})
+  set_property(TARGET PkgConfig::XXHASH PROPERTY INTERFACE_LINK_LIBRARIES ${xxhash_ARCHIVE})
+  set_property(TARGET PkgConfig::ZSTD PROPERTY INTERFACE_LINK_LIBRARIES ${zstd_ARCHIVE})
+  set_property(TARGET PkgConfig::TCMALLOC PROPERTY INTERFACE_LINK_LIBRARIES ${tcmalloc_minimal_ARCHIVE})
+endif()
+
 find_program(CCACHE ccache)
 if(CCACHE)
   # All clones and work trees share what one of them has compiled: paths are looked at from the build directory.
