@@ -11,8 +11,13 @@ namespace homeport::core {
 namespace {
 
 // Fast both: it runs on the busiest threads, between a disk and the wide-area network.
-int LevelOf(Effort effort) {
-  return effort == Effort::kLeast ? -1 : 1;
+void SetEffort(ZSTD_CCtx* context, Effort effort) {
+  // The level's own table has 32 KiB or more. One that fits the processor's first cache is faster,
+  // and what repeats in an entry is near.
+  constexpr int kSmallTableBits = 11;
+  const bool is_least = effort == Effort::kLeast;
+  ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, is_least ? -1 : 1);
+  ZSTD_CCtx_setParameter(context, ZSTD_c_hashLog, is_least ? kSmallTableBits : 0);  // 0: by level
 }
 
 struct Free {
@@ -26,8 +31,9 @@ std::string Compress(std::string_view bytes, Effort effort) {
   // A context costs more to make than a small body to compress.
   static thread_local std::unique_ptr<ZSTD_CCtx, Free> context(ZSTD_createCCtx());
   std::string out(ZSTD_compressBound(bytes.size()), '\0');
-  const size_t size = ZSTD_compressCCtx(context.get(), out.data(), out.size(), bytes.data(),
-                                        bytes.size(), LevelOf(effort));
+  SetEffort(context.get(), effort);
+  const size_t size =
+      ZSTD_compress2(context.get(), out.data(), out.size(), bytes.data(), bytes.size());
   CHECK(!ZSTD_isError(size), "zstd compresses anything into its own bound",
         ZSTD_getErrorName(size));
   out.resize(size);
