@@ -97,7 +97,7 @@ Status BufferedStore::Write(const WriteBatch& batch) {
     RETURN_IF_ERROR(Settle());
     Hand();
   }
-  for (const WriteBatch::Op& op : batch.ops()) {
+  for (const WriteBatch::Op op : batch) {
     const HashedKey key(op.key);
     if (options_.is_read_again(op.key)) UpdateRead(key, op.value);
     const std::string_view run = options_.run_of(op.key);
@@ -107,7 +107,7 @@ Status BufferedStore::Write(const WriteBatch& batch) {
   return {};
 }
 
-void BufferedStore::UpdateRead(const HashedKey& key, const std::optional<std::string>& value) {
+void BufferedStore::UpdateRead(const HashedKey& key, std::optional<std::string_view> value) {
   if (value.has_value() && value->size() > options_.read_bytes_max) {
     read_.Erase(key);
   } else {

@@ -81,7 +81,7 @@ class BufferedStore : public Store {
   struct Written;
 
   std::optional<std::string> LookUp(const HashedKey& key) const;
-  void UpdateRead(const HashedKey& key, const std::optional<std::string>& value);
+  void UpdateRead(const HashedKey& key, std::optional<std::string_view> value);
   void Hand();
   Status Settle();
   Status WriteBelow() const;

@@ -56,11 +56,11 @@ void MemoryStore::Crash(size_t kept) {
 }
 
 void MemoryStore::Apply(const WriteBatch& batch, Rows* rows) {
-  for (const WriteBatch::Op& op : batch.ops()) {
+  for (const WriteBatch::Op op : batch) {
     if (op.value) {
-      rows->insert_or_assign(op.key, *op.value);
+      rows->insert_or_assign(std::string(op.key), *op.value);
     } else {
-      rows->erase(op.key);
+      rows->erase(std::string(op.key));
     }
   }
 }

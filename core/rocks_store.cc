@@ -185,7 +185,7 @@ class RocksStoreOnDisk final : public RocksStore {
   }
 
   Status Write(const WriteBatch& batch) override {
-    for (const WriteBatch::Op& op : batch.ops()) Add(op.key, op.value);
+    for (const WriteBatch::Op op : batch) Add(op.key, op.value);
     return WriteAdded();
   }
 

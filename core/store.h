@@ -18,23 +18,43 @@
 
 namespace homeport::core {
 
-// WriteBatch: puts and deletes that take effect together, in order.
+// WriteBatch: puts and deletes that take effect together, in order. As LevelDB's it copies their
+// bytes into one string: no row has an allocation of its own.
 class WriteBatch {
  public:
+  // Good until the batch changes.
   struct Op {
-    std::string key;
-    std::optional<std::string> value;  // nullopt deletes
+    std::string_view key;
+    std::optional<std::string_view> value;  // nullopt deletes
   };
-  void Put(std::string key, std::string value) {
-    ops_.push_back({std::move(key), std::move(value)});
-  }
-  void Delete(std::string key) { ops_.push_back({std::move(key), std::nullopt}); }
-  const std::vector<Op>& ops() const { return ops_; }
-  bool empty() const { return ops_.empty(); }
-  void Clear() { ops_.clear(); }
+  class Iterator {
+   public:
+    explicit Iterator(const char* at) : at_(at) {}
+    Op operator*() const;
+    Iterator& operator++();
+    bool operator==(const Iterator&) const = default;
+
+   private:
+    const char* at_;
+  };
+
+  // REQUIRES: key and value have less than 4 GiB each.
+  void Put(std::string_view key, std::string_view value) { Add({key, value}); }
+  void Delete(std::string_view key) { Add({key, std::nullopt}); }
+  // Room for about so many bytes of keys and values.
+  void Reserve(size_t bytes) { bytes_.reserve(bytes); }
+  void Clear();
+
+  Iterator begin() const { return Iterator(bytes_.data()); }
+  Iterator end() const { return Iterator(bytes_.data() + bytes_.size()); }
+  size_t size() const { return size_; }  // puts and deletes
+  bool empty() const { return size_ == 0; }
 
  private:
-  std::vector<Op> ops_;
+  void Add(const Op& op);
+
+  std::string bytes_;
+  size_t size_ = 0;
 };
 
 // StoreView: the reading half; what evaluation and queries need.

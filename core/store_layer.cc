@@ -18,6 +18,17 @@ constexpr auto kIsBefore = [](const auto* change, std::string_view key) {
   return change->key < key;
 };
 
+// As std::lower_bound. Most keys come at the end of their group, or before its last, as inbox items
+// do, and each step of a search is a miss of the processor's cache.
+template <class Group>
+auto PlaceIn(Group& group, std::string_view key) {
+  auto end = group.end();
+  for (int tries = 2; tries > 0 && end != group.begin(); --tries, --end) {
+    if (kIsBefore(*std::prev(end), key)) return end;
+  }
+  return std::lower_bound(group.begin(), end, key, kIsBefore);
+}
+
 }  // namespace
 
 // ---- changes
@@ -43,7 +54,7 @@ void StoreLayer::Add(const HashedKey& key, std::optional<std::string_view> value
     change->value = value;
     if (value.has_value() || !change->is_first) return;
     Ascending& group = GroupOf(key.key);
-    group.erase(std::lower_bound(group.begin(), group.end(), key.key, kIsBefore));
+    group.erase(group.front() == change ? group.begin() : PlaceIn(group, key.key));
     changes_.erase(known);
     return;
   }
@@ -52,10 +63,7 @@ void StoreLayer::Add(const HashedKey& key, std::optional<std::string_view> value
   auto* const change = new (place) Change{memory_.Copy(key.key), value, is_first};
   changes_.emplace(HashedKey(change->key, key.hash), change);
   Ascending& group = GroupOf(change->key);
-  const bool is_last = group.empty() || group.back()->key < change->key;
-  group.insert(
-      is_last ? group.end() : std::lower_bound(group.begin(), group.end(), change->key, kIsBefore),
-      change);
+  group.insert(PlaceIn(group, change->key), change);
 }
 
 void StoreLayer::Clear() {
@@ -159,9 +167,9 @@ WriteBatch StoreLayer::ToBatch() const {
   WriteBatch batch;
   ForEach([&](std::string_view key, std::optional<std::string_view> value) {
     if (value.has_value()) {
-      batch.Put(std::string(key), std::string(*value));
+      batch.Put(key, *value);
     } else {
-      batch.Delete(std::string(key));
+      batch.Delete(key);
     }
   });
   return batch;

@@ -25,10 +25,10 @@ Applier::Applier(StreamId stream, core::ApplyContext context, core::Store* store
 
 bool Applier::Apply(Instant now, std::string_view payload, uint64_t log_bytes, Outbox* out) {
   if (corrupt_ || (retry_at_.has_value() && now < *retry_at_)) return false;
-  batch_.Clear();
+  core::WriteBatch batch;
   core::ApplySummary summary;
   const core::Status sound =
-      core::ApplyEntry(*store_, context_, stream_, applied_ + 1, payload, &batch_, &summary);
+      core::ApplyEntry(*store_, context_, stream_, applied_ + 1, payload, &batch, &summary);
   if (!sound.ok()) {
     corrupt_ = true;
     out->Warn("corrupt_entry",
@@ -37,8 +37,8 @@ bool Applier::Apply(Instant now, std::string_view payload, uint64_t log_bytes, O
                           sound.message()));
     return false;
   }
-  NoteNeeded(summary.adopted_deps);
-  if (const core::Status written = store_->Write(batch_); !written.ok()) {
+  NoteNeeded(summary.adopted_deps, &batch);
+  if (const core::Status written = store_->Write(batch); !written.ok()) {
     Refused(now, written, out);
     return false;
   }
@@ -67,14 +67,14 @@ bool Applier::Apply(Instant now, std::string_view payload, uint64_t log_bytes, O
 
 // After a restart an own entry may be applied before what it rests on. That goes into the store
 // with the entry: the process may end again, and the next one does not see this entry any more.
-void Applier::NoteNeeded(const std::vector<core::Position>& deps) {
+void Applier::NoteNeeded(const std::vector<core::Position>& deps, core::WriteBatch* batch) const {
   std::map<StreamId, Seq> highest;
   for (const auto& [stream, seq] : deps) highest[stream] = std::max(highest[stream], seq);
   for (const auto& [stream, seq] : highest) {
     if (seq <= core::AppliedSeq(*store_, stream)) continue;
     std::string key = core::NeededKey(stream_.shard(), stream);
     if (seq.value() <= core::ReadNumber(*store_, key)) continue;
-    batch_.Put(std::move(key), core::EncodeNumber(seq.value()));
+    batch->Put(key, core::EncodeNumber(seq.value()));
   }
 }
 

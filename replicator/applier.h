@@ -41,7 +41,7 @@ class Applier {
   std::optional<Instant> NextDeadline() const { return corrupt_ ? std::nullopt : retry_at_; }
 
  private:
-  void NoteNeeded(const std::vector<core::Position>& deps);
+  void NoteNeeded(const std::vector<core::Position>& deps, core::WriteBatch* batch) const;
   void Refused(Instant now, const core::Status& status, Outbox* out);
 
   const StreamId stream_;
@@ -50,7 +50,6 @@ class Applier {
   Seq applied_;
   Seq last_awaited_;
   core::WallMs written_at_{0};
-  core::WriteBatch batch_;  // kept for its memory
   std::optional<Instant> retry_at_;
   bool corrupt_ = false;
 };

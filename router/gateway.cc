@@ -52,7 +52,7 @@ Gateway::Impl::Impl(GatewayOptions o, const core::StoreView* s, const RegionView
       follower(FollowerOptionsOf(options, self)),
       follow_journal(self, options.region),
       account_ids(options.config.shards),
-      repeats(options.answered_max) {
+      repeats(options.answered_max, options.config.secret) {
   stats.errors_by_code.resize(static_cast<size_t>(core::kLastCode) + 1);
 }
 

@@ -91,7 +91,7 @@ void Gateway::Impl::Submit(const Origin& origin, core::Command command, Instant 
 
 Ticket Gateway::Impl::Execute(core::Command command, PendingCommand pending) {
   const Ticket ticket(next_ticket++);
-  commands.emplace(ticket, std::move(pending));
+  commands.emplace(ticket.value(), std::move(pending));
   out->commands.push_back({ticket, std::move(command)});
   return ticket;
 }
@@ -112,7 +112,7 @@ void Gateway::Impl::Answer(const Origin& origin, core::ReserveHandle command) {
 void Gateway::OnDone(Instant now, const replicator::Done& done, GatewayOutput* out) {
   Impl& self = *impl_;
   self.Begin(now, out);
-  const auto at = self.commands.find(done.ticket);
+  const auto at = self.commands.find(done.ticket.value());
   CHECK(at != self.commands.end(), "a command is done once", done.ticket);
   const PendingCommand pending = std::move(at->second);
   self.commands.erase(at);

@@ -12,11 +12,11 @@
 // A request goes to the Answer() for its kind, with all checks of that kind.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
-#include <unordered_map>
 
 #include "core/messaging/commands.h"
 #include "core/messaging/snapshot.h"
@@ -173,8 +173,8 @@ struct Gateway::Impl {
   FollowJournal follow_journal;
   AccountIds account_ids;
   RepeatFilter repeats;
-  std::unordered_map<replicator::Ticket, PendingCommand> commands;  // never walked
-  std::optional<replicator::Ticket> ids_asked;                      // a block of them
+  boost::unordered_flat_map<uint64_t, PendingCommand> commands;  // by ticket; never walked
+  std::optional<replicator::Ticket> ids_asked;                   // a block of them
   std::map<replicator::Ticket, Origin> digests;
   std::map<replicator::Ticket, Origin> relay_reads;
   std::map<uint64_t, Origin> orders;  // by ticket

@@ -7,10 +7,13 @@
 // Pure; not thread safe.
 #pragma once
 
+#include <xxhash.h>
+
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <set>
+#include <string_view>
 
 #include "router/long_polls.h"
 
@@ -25,7 +28,11 @@ struct RequestOrigin {
 
 class RepeatFilter {
  public:
-  explicit RepeatFilter(size_t answered_max) : answered_max_(answered_max) {}
+  // `secret`: not known to clients, who choose their numbers and might make them all collide.
+  RepeatFilter(size_t answered_max, std::string_view secret)
+      : answered_max_(answered_max),
+        waiting_(0, Hash{XXH3_64bits(secret.data(), secret.size())}),
+        answered_(0, waiting_.hash_function()) {}
 
   // It waits for its answer, or had it a short while ago and needs no other.
   bool IsRepeated(const RequestOrigin& origin) const {
@@ -44,9 +51,19 @@ class RepeatFilter {
   void Forget(const RequestOrigin& origin) { answered_.erase(origin); }
 
  private:
+  struct Hash {
+    using is_avalanching = void;
+    size_t operator()(const RequestOrigin& origin) const {
+      const uint64_t words[] = {origin.peer.value(), origin.number};
+      return XXH3_64bits_withSeed(words, sizeof words, seed);
+    }
+    uint64_t seed;
+  };
+  using Origins = boost::unordered_flat_set<RequestOrigin, Hash>;  // never walked
+
   const size_t answered_max_;
-  std::set<RequestOrigin> waiting_;
-  std::set<RequestOrigin> answered_;  // the latest
+  Origins waiting_;
+  Origins answered_;  // the latest
   std::deque<RequestOrigin> answered_by_age_;
 };
 

@@ -31,23 +31,23 @@ uint64_t Draft::bytes() const {
 
 void Draft::AddRow(Row row) {
   bytes_ += kRowBytes + row.key.size() + row.value.size();
-  rows_.push_back(std::move(row));
+  rows_.push_back({memory_.Copy(row.key), row.stamp, row.deleted, memory_.Copy(row.value)});
 }
 
-void Draft::Put(std::string key, const Stamp& stamp, std::string value) {
-  AddRow({std::move(key), stamp, false, std::move(value)});
+void Draft::Put(std::string_view key, const Stamp& stamp, std::string_view value) {
+  AddRow({key, stamp, false, value});
 }
 
-void Draft::Delete(std::string key, const Stamp& stamp) {
+void Draft::Delete(std::string_view key, const Stamp& stamp) {
   // What may come into conflict keeps the time, for who has to decide.
   const std::optional<Table> table = ReplicatedTableOf(key);
   const bool is_dated = table == Table::kRecord || table == Table::kMember;
-  AddRow({std::move(key), stamp, true,
+  AddRow({key, stamp, true,
           is_dated ? EncodeNumber(static_cast<uint64_t>(now_.count())) : std::string()});
 }
 
-void Draft::DeleteAgain(std::string key, const Stamp& stamp, std::string value) {
-  AddRow({std::move(key), stamp, true, std::move(value)});
+void Draft::DeleteAgain(std::string_view key, const Stamp& stamp, std::string_view value) {
+  AddRow({key, stamp, true, value});
 }
 
 void Draft::Fanout(std::string item, MastershipEpoch epoch, std::vector<Uin> users,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -9,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/arena.h"
 #include "core/ids.h"
 #include "core/messaging/entry.h"
 #include "core/messaging/intents.h"
@@ -22,10 +24,10 @@ class Draft {
   explicit Draft(WallMs now) : now_(now) {}
 
   WallMs now() const { return now_; }
-  void Put(std::string key, const Stamp& stamp, std::string value);
-  void Delete(std::string key, const Stamp& stamp);
+  void Put(std::string_view key, const Stamp& stamp, std::string_view value);
+  void Delete(std::string_view key, const Stamp& stamp);
   // As it was deleted before: `value` is what Delete gave it then.
-  void DeleteAgain(std::string key, const Stamp& stamp, std::string value);
+  void DeleteAgain(std::string_view key, const Stamp& stamp, std::string_view value);
   // users[i] gets `item` at version versions[i] of `epoch`. REQUIRES: as many versions as users.
   void Fanout(std::string item, MastershipEpoch epoch, std::vector<Uin> users,
               std::vector<uint64_t> versions);
@@ -47,11 +49,13 @@ class Draft {
   std::string Encode() const;
 
  private:
+  static constexpr size_t kFirstBytes = 4 << 10;
+
   struct Row {
-    std::string key;
+    std::string_view key;
     Stamp stamp;
     bool deleted = false;
-    std::string value;
+    std::string_view value;
   };
   struct Copies {
     std::string item;
@@ -72,10 +76,11 @@ class Draft {
   void AddRow(Row row);
 
   WallMs now_;
+  Arena memory_{kFirstBytes};  // of the rows' keys and values
   std::vector<Row> rows_;
   std::vector<Copies> copies_;
   std::vector<Trim> trims_;
-  std::vector<Addressed> intents_;
+  std::deque<Addressed> intents_;  // large: not moved when more come
   std::map<std::pair<Incarnation, StreamId>, Cursor> consumed_;
   std::map<StreamId, Seq> reconciled_;
   uint64_t ids_through_ = 0;

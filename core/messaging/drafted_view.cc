@@ -14,6 +14,11 @@ namespace {
 constexpr size_t kOwnersCachedMax = 50'000;
 constexpr size_t kMembersCachedMax = 1'000'000;
 constexpr size_t kMovesListedMax = 4096;
+constexpr size_t kFirstRowBytes = 4 << 10;  // of an entry
+
+bool IsParked(std::string_view key) {
+  return TableOf(key) == Table::kParked;
+}
 
 }  // namespace
 
@@ -99,8 +104,9 @@ void DraftedView::Applied() {
     CHECK(at != drafted_.end(), "a row stays drafted until its last entry is applied");
     if (at->second != &applied.row) continue;
     drafted_.erase(at);
-    drafted_parked_.erase(applied.bytes);
+    if (IsParked(applied.key.key)) drafted_parked_.erase(std::string(applied.key.key));
   }
+  if (in_flight_.front() > 0) memory_.pop_front();
   in_flight_.pop_front();
   ++applied_;
 }
@@ -120,20 +126,21 @@ void DraftedView::AgeCachesIfLarge() {
 
 // ---- rows
 
-void DraftedView::Drafted(const std::string& key, Row row) {
-  const DraftedRow& drafted = rows_.emplace_back(key, std::move(row));
-  ++open_rows_;
+void DraftedView::Drafted(std::string_view key, const RowView& row) {
+  Arena& memory = open_rows_++ == 0 ? memory_.emplace_back(kFirstRowBytes) : memory_.back();
+  rows_.push_back({HashedKey(memory.Copy(key)), {row.stamp, row.deleted, memory.Copy(row.value)}});
+  const DraftedRow& drafted = rows_.back();
   drafted_.erase(drafted.key);  // its key there is a view of the row before, which goes sooner
   drafted_.emplace(drafted.key, &drafted.row);
-  if (static_cast<Table>(key[2]) != Table::kParked) return;
-  drafted_parked_.insert(key);
+  if (!IsParked(key)) return;
+  drafted_parked_.emplace(key);
   const auto from = parked_from_.find(TargetOfParkedKey(key));
   if (from != parked_from_.end() && key < from->second) from->second = key;
 }
 
 std::optional<Row> DraftedView::Find(const std::string& key) const {
   const auto at = drafted_.find(HashedKey(key));
-  return at != drafted_.end() ? *at->second : ReadRow(*store_, key);
+  return at != drafted_.end() ? at->second->Copy() : ReadRow(*store_, key);
 }
 
 std::optional<std::string> DraftedView::FindLive(const std::string& key) const {
@@ -275,7 +282,7 @@ std::vector<std::string> DraftedView::ParkedKeys(Uin target, uint64_t bytes_max)
   auto drafted = drafted_parked_.lower_bound(from);
   const auto add_drafted_before = [&](std::string_view end) {
     for (; bytes < bytes_max && drafted != drafted_parked_.end() && *drafted < end; ++drafted) {
-      add(*drafted, *drafted_.at(HashedKey(*drafted)));
+      add(*drafted, drafted_.at(HashedKey(*drafted))->Copy());
     }
   };
   const std::string end = PrefixEnd(prefix);

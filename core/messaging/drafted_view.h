@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "core/aging_map.h"
+#include "core/arena.h"
 #include "core/hashed_key.h"
 #include "core/ids.h"
 #include "core/messaging/evaluator.h"
@@ -96,8 +97,14 @@ class DraftedView {
   // What its shard acts by, for as long as this lives.
   const Takeovers& takeovers() const { return takeovers_; }
 
-  // The row is drafted in the open entry.
-  void Drafted(const std::string& key, Row row);
+  struct RowView {
+    Row Copy() const { return {stamp, deleted, std::string(value)}; }
+    Stamp stamp;
+    bool deleted = false;
+    std::string_view value;
+  };
+  // The row is drafted in the open entry; its bytes are copied.
+  void Drafted(std::string_view key, const RowView& row);
   // The row at `key`, tombstones included.
   std::optional<Row> Find(const std::string& key) const;
   // The value at `key`; nullopt when absent or deleted.
@@ -135,12 +142,8 @@ class DraftedView {
 
  private:
   struct DraftedRow {
-    DraftedRow(const std::string& at, Row drafted)
-        : bytes(at), key(bytes), row(std::move(drafted)) {}
-    DraftedRow(const DraftedRow&) = delete;
-    const std::string bytes;  // of the key
-    const HashedKey key;
-    const Row row;
+    HashedKey key;
+    RowView row;
   };
   struct Owner {
     std::optional<Residence> residence;
@@ -155,7 +158,8 @@ class DraftedView {
   const StoreView* store_;
   const Takeovers takeovers_;
   std::deque<DraftedRow> rows_;           // of the entries in flight, then of the open one
-  HashedMap<const Row*> drafted_;         // the last of them for each key; never walked
+  std::deque<Arena> memory_;              // of their bytes, one for each entry that has rows
+  HashedMap<const RowView*> drafted_;     // the last of them for each key; never walked
   std::set<std::string> drafted_parked_;  // keys of parked rows in drafted_
   std::unordered_map<Uin, std::string> parked_from_;  // no live parked row of it comes before
   size_t open_rows_ = 0;

@@ -98,19 +98,20 @@ class Applier {
 
  private:
   Status ApplyPut(wire::Put::Reader put) {
-    std::string key(View(put.getKey()));
+    const std::string_view key = View(put.getKey());
+    const std::string_view value = View(put.getValue());
     const std::optional<Table> table = ReplicatedTableOf(key, stream_.shard());
     if (!table.has_value()) return Status::Corrupt("entry with a key that is none of its shard");
     if (*table == Table::kInbox) {
       if (put.getDeleted()) return Status::Corrupt("entry that deletes an inbox item");
-      if (IsLate(key, View(put.getValue()))) {
+      if (IsLate(key, value)) {
         ++summary_->stale_rows;
         return {};
       }
       // No look at the store: its stamp is in the key, so what stands there can only be the same.
       summary_->inboxes.push_back(PlaceOfInboxKey(key).user);
       ++summary_->rows;
-      batch_->Put(std::move(key), std::string(View(put.getValue())));
+      batch_->Put(key, value);
       return {};
     }
     if (*table == Table::kGroupMessage && IsTrimmedLate(key)) {
@@ -118,7 +119,7 @@ class Applier {
       return {};
     }
     const Stamp stamp = ReadStamp(put.getStamp());
-    const auto [written, first] = written_.try_emplace(HashedKey(View(put.getKey())));
+    const auto [written, first] = written_.try_emplace(HashedKey(key));
     if (first && !IsNewest(*table, key, stamp)) written->second = StampOf(key);
     const bool forgets = *table == Table::kRemembered && put.getDeleted();
     if (written->second.has_value() &&
@@ -127,7 +128,6 @@ class Applier {
       return {};
     }
     const std::optional<Stamp> before = std::exchange(written->second, stamp);
-    const std::string_view value = View(put.getValue());
     if (*table == Table::kGroupMessage && !put.getDeleted()) NoteSequenced(key, value);
     if (*table == Table::kAccount && !put.getDeleted()) NoteHome(key, value);
     if (*table == Table::kHandle) NoteReserved(key, value);
@@ -142,13 +142,13 @@ class Applier {
     // There are too many of them for tombstones; but what an earlier home wrote, and comes only
     // now, must find one.
     if (forgets && !IsOutrun(OwnerOfKey(key))) {
-      batch_->Delete(std::move(key));
+      batch_->Delete(key);
       return {};
     }
-    std::string row = EncodeRow(stamp, put.getDeleted(), value);
+    const std::string row = EncodeRow(stamp, put.getDeleted(), value);
     if (*table == Table::kAccount) EndOf(OwnerOfKey(key)).account = row;
     if (*table == Table::kCounters) EndOf(OwnerOfKey(key)).counters = row;
-    batch_->Put(std::move(key), std::move(row));
+    batch_->Put(key, row);
     return {};
   }
 
@@ -159,26 +159,27 @@ class Applier {
   }
 
   // A user's rows can be found in the order of their changes.
-  void NoteChange(const std::string& key, const std::optional<Stamp>& before, const Stamp& stamp) {
+  void NoteChange(std::string_view key, const std::optional<Stamp>& before, const Stamp& stamp) {
     const Uin user = OwnerOfKey(key);
     if (before.has_value()) batch_->Delete(ChangeKey(stream_.shard(), user, *before));
     batch_->Put(ChangeKey(stream_.shard(), user, stamp), key);
   }
 
   // Handles whose owner's home has not confirmed them can be found.
-  void NoteReserved(const std::string& key, std::string_view value) {
+  void NoteReserved(std::string_view key, std::string_view value) {
     const std::optional<Handle> handle = DecodeHandle(value);
-    std::string reserved = ReservedKey(stream_.shard(), OwnerOfKey(key), NameOfHandleKey(key));
+    const std::string reserved =
+        ReservedKey(stream_.shard(), OwnerOfKey(key), NameOfHandleKey(key));
     if (handle.has_value() && handle->state == HandleState::kReserved) {
-      batch_->Put(std::move(reserved), "");
+      batch_->Put(reserved, "");
     } else {
-      batch_->Delete(std::move(reserved));
+      batch_->Delete(reserved);
     }
   }
 
   // Who has moved, who is to be adopted here, and whose new home this store heard of before all
   // that the old ones had written.
-  void NoteHome(const std::string& key, std::string_view value) {
+  void NoteHome(std::string_view key, std::string_view value) {
     const std::optional<AccountInfo> account = DecodeAccount(value);
     // A value that is none is stored as it came and found malformed by whoever reads it.
     if (!account.has_value() || account->deps.empty()) return;
@@ -220,7 +221,7 @@ class Applier {
   // Inbox items, trims and recalls of one home come in order, so an item needs no look at what
   // stands there. Not so when the user's next home was heard of first: it may have recalled or
   // trimmed what comes only now.
-  bool IsLate(const std::string& key, std::string_view value) {
+  bool IsLate(std::string_view key, std::string_view value) {
     const auto [user, stamp] = PlaceOfInboxKey(key);
     if (!IsOutrun(user) || context_.move_bug == PlantedMoveBug::kLateItemsRise) return false;
     if (stamp <= ReadCounters(store_, stream_.shard(), user).counters.floor) return true;
@@ -229,7 +230,7 @@ class Applier {
     return !recalled && store_.Get(key).has_value();
   }
   // The same of a group's messages, which go by stamps but for those that are trimmed.
-  bool IsTrimmedLate(const std::string& key) {
+  bool IsTrimmedLate(std::string_view key) {
     const auto [group, group_seq] = PlaceOfGroupMessageKey(key);
     if (!IsOutrun(group) || context_.move_bug == PlantedMoveBug::kLateItemsRise) return false;
     const Counters counters = ReadCounters(store_, stream_.shard(), group).counters;
@@ -243,7 +244,7 @@ class Applier {
     return account.has_value() && HasAll(account->deps);
   }
 
-  void NoteRecordChange(const std::string& key, const std::optional<Stamp>& before,
+  void NoteRecordChange(std::string_view key, const std::optional<Stamp>& before,
                         const Stamp& stamp) {
     const ShardId shard = stream_.shard();
     const Uin user = OwnerOfKey(key);
@@ -255,18 +256,18 @@ class Applier {
   // What is remembered of messages has a key for each. A home writes it with rising stamps, and a
   // later home changes the account first: while that is as this row's home left it, nothing newer
   // can stand there. That spares two reads for a message, of rows that hardly ever exist.
-  bool IsNewest(Table table, const std::string& key, const Stamp& stamp) const {
+  bool IsNewest(Table table, std::string_view key, const Stamp& stamp) const {
     if (table != Table::kRemembered) return false;
     const std::optional<Stamp> account = StampOf(AccountKey(stream_.shard(), OwnerOfKey(key)));
     return account.has_value() && account->epoch == stamp.epoch;
   }
 
-  std::optional<Stamp> StampOf(const std::string& key) const {
+  std::optional<Stamp> StampOf(std::string_view key) const {
     const std::optional<std::string> stored = store_.Get(key);
     return stored.has_value() ? StampOfRow(*stored) : std::nullopt;
   }
 
-  void NoteSequenced(const std::string& key, std::string_view value) {
+  void NoteSequenced(std::string_view key, std::string_view value) {
     const GroupMessagePlace place = PlaceOfGroupMessageKey(key);
     const Status status = Decode<wire::GroupMessage>(value, [&](auto message) -> Status {
       summary_->sequenced.push_back(
@@ -281,17 +282,17 @@ class Applier {
     const auto users = fanout.getUsers();
     const auto versions = fanout.getVersions();
     if (users.size() != versions.size()) return Status::Corrupt("fanout without its versions");
-    const std::string item(View(fanout.getItem()));
+    const std::string_view item = View(fanout.getItem());
     const MastershipEpoch epoch{fanout.getTakeover(), fanout.getMove()};
     summary_->inboxes.reserve(summary_->inboxes.size() + users.size());
     for (unsigned i = 0; i < users.size(); ++i) {
       const Uin user(users[i]);
-      std::string key = InboxKey(stream_.shard(), user, {epoch, Version(versions[i])});
+      const std::string key = InboxKey(stream_.shard(), user, {epoch, Version(versions[i])});
       if (IsLate(key, item)) {
         ++summary_->stale_rows;
         continue;
       }
-      batch_->Put(std::move(key), item);
+      batch_->Put(key, item);
       summary_->inboxes.push_back(user);
     }
     summary_->rows += users.size();
@@ -318,7 +319,7 @@ class Applier {
   }
   void DeleteRange(const std::string& first, const std::string& end) {
     store_.Scan(first, end, [&](std::string_view key, std::string_view) {
-      batch_->Delete(std::string(key));
+      batch_->Delete(key);
       return true;
     });
   }
@@ -450,6 +451,7 @@ Status ApplyEntry(const StoreView& store, const ApplyContext& context, StreamId 
         applied);
   if (context.pending != nullptr) context.pending->Begin(stream, seq);
   if (!payload.empty()) {
+    batch->Reserve(EntryBytes(payload));
     Applier applier(store, context, stream, seq, batch, summary);
     const Status status =
         DecodeEntry(payload, [&](wire::Entry::Reader entry) { return applier.Apply(entry); });

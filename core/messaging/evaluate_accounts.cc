@@ -25,7 +25,7 @@ CommandResult Evaluator::Impl::operator()(const ClaimName& command) {
     result.uin = DecodeName(*bytes).value_or(Uin());
     return result;
   }
-  Put(std::move(key), {{}, kFirst}, EncodeName(command.kind, command.uin));
+  Put(key, {{}, kFirst}, EncodeName(command.kind, command.uin));
   result.uin = command.uin;
   result.changed = true;
   return result;

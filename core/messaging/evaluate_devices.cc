@@ -41,7 +41,7 @@ CommandResult Evaluator::Impl::operator()(const RegisterDevice& command) {
     }
     if (device->name == command.name) return result;
     device->name = command.name;
-    Put(std::move(key), {epoch, NextAccountVersion(command.user)}, EncodeDevice(*device));
+    Put(key, {epoch, NextAccountVersion(command.user)}, EncodeDevice(*device));
     result.changed = true;
     return result;
   }

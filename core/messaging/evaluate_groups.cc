@@ -249,7 +249,7 @@ void Evaluator::Impl::PostToGroup(Uin group, const Residence& residence, const I
                           .message = message,
                           .at_ms = now_ms(),
                           .to_sender = post.to_sender}));
-  Put(std::move(key), {epoch, kFirst}, EncodeRemembered({message.id, now_ms(), group_seq}));
+  Put(key, {epoch, kFirst}, EncodeRemembered({message.id, now_ms(), group_seq}));
   FanOut(group, group_seq, post.to_sender ? Uin() : message.sender);
 }
 
@@ -260,8 +260,7 @@ bool Evaluator::Impl::IsFirstCopy(Uin user, const Residence& residence, const In
   std::string key = RememberedKeyOf(user, fanout.group, ClientMessageId(fanout.group_seq));
   if (options.messaging.takeover_bug == PlantedTakeoverBug::kCopiesForgotten) return true;
   if (FindRemembered(key).has_value()) return false;
-  Put(std::move(key), {residence.at.epoch, kFirst},
-      EncodeRemembered({{}, now_ms(), fanout.group_seq}));
+  Put(key, {residence.at.epoch, kFirst}, EncodeRemembered({{}, now_ms(), fanout.group_seq}));
   return true;
 }
 

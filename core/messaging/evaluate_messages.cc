@@ -86,7 +86,7 @@ CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
       sent.inbox_version = PutSent(intent.message, command.to).value();
     }
   }
-  Put(std::move(key), {epoch, kFirst}, EncodeRemembered(sent));
+  Put(key, {epoch, kFirst}, EncodeRemembered(sent));
   SendTo(command.to, to.at, std::move(intent));
   return result;
 }
@@ -103,8 +103,7 @@ void Evaluator::Impl::DeliverToUser(Uin user, const Residence& residence, const 
   item.to = SentTo(user, message);
   // Evaluation reads it only once it is applied, so it goes past the view.
   draft->Put(InboxKey(shard(), user, stamp), stamp, EncodeInboxItem(item));
-  Put(std::move(key), {epoch, kFirst},
-      EncodeRemembered({message.id, now_ms(), 0, {}, stamp.version.value()}));
+  Put(key, {epoch, kFirst}, EncodeRemembered({message.id, now_ms(), 0, {}, stamp.version.value()}));
 }
 
 }  // namespace homeport::core

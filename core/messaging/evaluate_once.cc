@@ -26,7 +26,7 @@ CommandResult Evaluator::Impl::RunOnce(Uin owner, ClientMessageId once,
   if (known.size() >= kExecutedMax) known.erase(known.begin());
   known.push_back({once, result.device, result.changed});
   const Version version = row.has_value() ? row->stamp.version + 1 : kFirst;
-  Put(std::move(key), {view.ResidenceOf(owner).at.epoch, version}, EncodeExecuted(known));
+  Put(key, {view.ResidenceOf(owner).at.epoch, version}, EncodeExecuted(known));
   return result;
 }
 

@@ -41,7 +41,7 @@ CommandResult Evaluator::Impl::operator()(const OrderRegion& command) {
   }
   state.writer = options.self;
   // The number rises with every order that is taken, so it is the version, too.
-  Put(std::move(key), {{}, Version(state.number)}, EncodeRegionState(state));
+  Put(key, {{}, Version(state.number)}, EncodeRegionState(state));
   result.changed = true;
   return result;
 }
@@ -63,8 +63,7 @@ CommandResult Evaluator::Impl::operator()(const WriteJournal& command) {
   CommandResult result;
   result.number = record.number;
   result.changed = true;
-  Put(std::move(key), {{}, row.has_value() ? row->stamp.version + 1 : kFirst},
-      EncodeJournal(record));
+  Put(key, {{}, row.has_value() ? row->stamp.version + 1 : kFirst}, EncodeJournal(record));
   return result;
 }
 
@@ -96,7 +95,7 @@ uint64_t Evaluator::Impl::NextJournalNumber() {
         [](const auto& a, const auto& b) { return a.second.records < b.second.records; });
     std::string key = JournalKey(options.self, most->second.oldest_id);
     if (const std::optional<Row> row = view.Find(key); row.has_value() && !row->deleted) {
-      Delete(std::move(key), {{}, row->stamp.version + 1});
+      Delete(key, {{}, row->stamp.version + 1});
     }
   }
   return ++last_journal;

@@ -54,7 +54,7 @@ void Evaluator::Impl::TakeBack(Uin user, ClientMessageId client_message, Remembe
   const std::optional<Row> row = view.Find(key);
   CHECK(row.has_value(), "what is taken back was sent", user, client_message);
   sent.recalled = true;
-  Put(std::move(key), {view.ResidenceOf(user).at.epoch, kRecalled}, EncodeRemembered(sent));
+  Put(key, {view.ResidenceOf(user).at.epoch, kRecalled}, EncodeRemembered(sent));
   Intent intent;
   intent.kind = IntentKind::kRecall;
   intent.message = {sent.message, user, client_message, sent.at_ms, {}};
@@ -78,12 +78,12 @@ std::optional<std::pair<Remembered, Stamp>> Evaluator::Impl::MarkRecalled(
   if (!row.has_value()) {
     // Never delivered, to somebody who blocks its sender for one; or still to come: it was sent on,
     // or parked, when owner or sender moved. Then it is known when it comes, and does not rise.
-    Put(std::move(key), {residence.at.epoch, kRecalled},
+    Put(key, {residence.at.epoch, kRecalled},
         EncodeRemembered({.message = message.id, .at_ms = now_ms(), .recalled = true}));
   }
   if (!remembered.has_value() || remembered->recalled) return std::nullopt;
   remembered->recalled = true;
-  Put(std::move(key), {residence.at.epoch, kRecalled}, EncodeRemembered(*remembered));
+  Put(key, {residence.at.epoch, kRecalled}, EncodeRemembered(*remembered));
   return std::make_pair(*remembered, row->stamp);
 }
 

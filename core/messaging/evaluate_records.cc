@@ -82,11 +82,11 @@ CommandResult Evaluator::Impl::ChangeRecord(Uin user, std::string_view table, st
     return Refused(std::move(bad));
   }
   const Stamp stamp{view.ResidenceOf(user).at.epoch, Version(totals.last)};
-  Put(std::move(table_key), stamp, EncodeRecordTable(totals));
+  Put(table_key, stamp, EncodeRecordTable(totals));
   if (value.has_value()) {
-    Put(std::move(row_key), stamp, EncodeRecord({*value, now_ms()}));
+    Put(row_key, stamp, EncodeRecord({*value, now_ms()}));
   } else {
-    Delete(std::move(row_key), stamp);
+    Delete(row_key, stamp);
   }
   result.changed = true;
   result.version = stamp;

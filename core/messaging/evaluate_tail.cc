@@ -98,10 +98,10 @@ void Evaluator::Impl::CopyRow(TailRow row, const Takeover& death, WallMs written
   if (TableOf(row.key) == Table::kJournal) {
     if (options.messaging.takeover_bug == PlantedTakeoverBug::kJournalLeft) return;
     if (here.has_value() && here->stamp >= row.stamp) return;
-    if (row.deleted) return Delete(std::move(row.key), row.stamp);
-    return Put(std::move(row.key), row.stamp, std::move(row.value));
+    if (row.deleted) return Delete(row.key, row.stamp);
+    return Put(row.key, row.stamp, row.value);
   }
-  if (!here.has_value()) return Put(std::move(row.key), row.stamp, std::move(row.value));
+  if (!here.has_value()) return Put(row.key, row.stamp, row.value);
   const Uin bound = DecodeName(here->value).value_or(Uin());
   const Uin wanted = DecodeName(row.value).value_or(Uin());
   if (bound == wanted || wanted == Uin()) return;
@@ -162,7 +162,7 @@ void Evaluator::Impl::SendFromTail(Uin sender, const Message& message, const Tai
   remembered->recalled = false;  // the row that says so comes next
   const Uin to = remembered->to;
   if (remembered->inbox_version != 0) remembered->inbox_version = PutSent(message, to).value();
-  Put(std::move(key), {view.ResidenceOf(sender).at.epoch, kFirst}, EncodeRemembered(*remembered));
+  Put(key, {view.ResidenceOf(sender).at.epoch, kFirst}, EncodeRemembered(*remembered));
   Intent intent;
   intent.kind = IntentKind::kAccepted;
   intent.message = message;
@@ -430,7 +430,7 @@ Stamp Evaluator::Impl::NextStamp(const std::string& key, Uin owner) {
 
 void Evaluator::Impl::PutNext(std::string key, Uin owner, std::string value) {
   const Stamp stamp = NextStamp(key, owner);
-  Put(std::move(key), stamp, std::move(value));
+  Put(key, stamp, value);
 }
 
 void Evaluator::Impl::AddConflict(Uin owner, const TailRow& row, const TailNews& news) {
@@ -584,7 +584,7 @@ CommandResult Evaluator::Impl::operator()(const ResolveConflict& command) {
         TakeRow(command.user, {command.row, conflict->stamp, conflict->deleted, conflict->value});
     if (!taken.ok()) return Refused(std::move(taken));
   }
-  Delete(std::move(key), {view.ResidenceOf(command.user).at.epoch, row->stamp.version + 1});
+  Delete(key, {view.ResidenceOf(command.user).at.epoch, row->stamp.version + 1});
   result.changed = true;
   return result;
 }

@@ -86,13 +86,13 @@ struct Evaluator::Impl {
 
   // ---- drafting
 
-  void Put(std::string key, const Stamp& stamp, std::string value) {
+  void Put(std::string_view key, const Stamp& stamp, std::string_view value) {
     view.Drafted(key, {stamp, false, value});
-    draft->Put(std::move(key), stamp, std::move(value));
+    draft->Put(key, stamp, value);
   }
-  void Delete(std::string key, const Stamp& stamp) {
+  void Delete(std::string_view key, const Stamp& stamp) {
     view.Drafted(key, {stamp, true, {}});
-    draft->Delete(std::move(key), stamp);
+    draft->Delete(key, stamp);
   }
   uint64_t NewId() {
     const uint64_t n = ++view.ids_through();

@@ -36,7 +36,7 @@ Status ReadRows(std::string_view rows, WriteBatch* batch) {
     const std::string_view key = rows.substr(0, key_bytes);
     if (key <= last || !GoesAlong(TableOf(key))) return damaged;
     last = key;
-    batch->Put(std::string(key), std::string(rows.substr(key_bytes, value_bytes)));
+    batch->Put(key, rows.substr(key_bytes, value_bytes));
     rows.remove_prefix(key_bytes + value_bytes);
   }
   return {};
@@ -149,12 +149,12 @@ Status FinishSnapshot(uint16_t shards, Incarnation from, Incarnation self, Store
     scan(TablePrefix(shard, Table::kPending), [&](const std::string& key, std::string value) {
       const IntentPlace at = PlaceOfPendingKey(key);
       batch.Delete(key);
-      batch.Put(RolePendingKey(shard, from, at.source, at.seq, at.index), std::move(value));
+      batch.Put(RolePendingKey(shard, from, at.source, at.seq, at.index), value);
     });
     scan(PrefixOfRole(shard, self), [&](const std::string& key, std::string value) {
       const IntentPlace at = PlaceOfRolePendingKey(key);
       batch.Delete(key);
-      batch.Put(PendingKey(shard, at.source, at.seq, at.index), std::move(value));
+      batch.Put(PendingKey(shard, at.source, at.seq, at.index), value);
     });
   }
   return is_done ? Status() : store->Write(batch);

@@ -38,7 +38,7 @@ class Restater {
     SayMembers(Members::kLeft);
     SayMembers(Members::kJoined);
     EndEntry();
-    if (status_.ok()) status_ = append_(EncodeMembersMark(stream_, draft_.now()));
+    if (status_.ok()) status_ = append_(EncodeMembersMark(stream_, draft_->now()));
     for (const Table table : {Table::kDevice, Table::kContact, Table::kConversation, Table::kRecord,
                               Table::kExecuted, Table::kTaken, Table::kOwnedHandles}) {
       SayTable(table);
@@ -78,11 +78,11 @@ class Restater {
     });
   }
   void EndEntryIfFull() {
-    if (draft_.bytes() >= kEntryBytes) EndEntry();
+    if (draft_->bytes() >= kEntryBytes) EndEntry();
   }
   void EndEntry() {
-    if (status_.ok() && !draft_.empty()) status_ = append_(draft_.Encode());
-    draft_ = Draft(draft_.now());
+    if (status_.ok() && !draft_->empty()) status_ = append_(draft_->Encode());
+    draft_.emplace(draft_->now());
   }
 
   // Of any that died with this region, since it may have moved between them; or on its way out.
@@ -98,8 +98,8 @@ class Restater {
   // ---- rows
 
   void Say(std::string_view key, const Row& row) {
-    if (row.deleted) return draft_.DeleteAgain(std::string(key), row.stamp, row.value);
-    draft_.Put(std::string(key), row.stamp, row.value);
+    if (row.deleted) return draft_->DeleteAgain(key, row.stamp, row.value);
+    draft_->Put(key, row.stamp, row.value);
   }
 
   void SayTable(Table table) {
@@ -165,7 +165,7 @@ class Restater {
     Intent intent;
     intent.kind = IntentKind::kAccepted;
     intent.message = std::move(message);
-    draft_.AddIntent(std::move(intent), {});
+    draft_->AddIntent(std::move(intent), {});
   }
 
   // Those in inboxes and groups, of whatever shard, each in its order.
@@ -207,7 +207,7 @@ class Restater {
       case IntentKind::kContact:
       case IntentKind::kReceipt:
       case IntentKind::kTail:
-        if (found_in == shard_) draft_.AddIntent(std::move(waiting->intent), {waiting->target});
+        if (found_in == shard_) draft_->AddIntent(std::move(waiting->intent), {waiting->target});
         return;
       default:
         return;
@@ -220,7 +220,7 @@ class Restater {
   const ShardId shard_;
   const Takeover& death_;
   const AppendEntry& append_;
-  Draft draft_;
+  std::optional<Draft> draft_;  // always one
   Status status_;
   Uin looked_up_;  // last: the rows of one owner lie together
   bool was_of_the_dead_ = false;

@@ -88,8 +88,12 @@ std::optional<Stamp> StampOfRow(std::string_view bytes) {
 }
 
 std::optional<Row> ReadRow(const StoreView& store, std::string_view key) {
-  const std::optional<std::string> bytes = store.Get(key);
+  std::optional<std::string> bytes = store.Get(key);
   if (!bytes.has_value()) return std::nullopt;
+  if (const std::optional<RowHead> head = HeadOf(*bytes)) {  // the value keeps the row's memory
+    bytes->erase(0, sizeof(RowHead)).resize(head->value_bytes());
+    return Row{head->stamp(), head->deleted != 0, std::move(*bytes)};
+  }
   std::optional<Row> row = DecodeRow(*bytes);
   CHECK(row.has_value(), "only ApplyEntry writes rows, and in this format", bytes->size());
   return row;

@@ -39,7 +39,7 @@ class Disk : public MemoryStore {
  public:
   Status Write(const WriteBatch& batch) override {
     if (full) return Status::Io("no space left on device");
-    ops += batch.ops().size();
+    ops += batch.size();
     return MemoryStore::Write(batch);
   }
   std::optional<std::string> Get(std::string_view key) const override {
@@ -249,11 +249,11 @@ class Twin {
     return batch;
   }
   void Write(const WriteBatch& batch) {
-    for (const WriteBatch::Op& op : batch.ops()) {
+    for (const WriteBatch::Op op : batch) {
       if (op.value) {
-        rows_[op.key] = *op.value;
+        rows_[std::string(op.key)] = *op.value;
       } else {
-        rows_.erase(op.key);
+        rows_.erase(std::string(op.key));
       }
     }
     states_.emplace_back(rows_.begin(), rows_.end());

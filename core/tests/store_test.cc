@@ -50,6 +50,20 @@ Rows ScanAll(const Store& store, std::string_view first, std::string_view end) {
   return rows;
 }
 
+TEST(WriteBatchTest, GivesBackItsOpsInOrderAndTellsAnEmptyValueFromNone) {
+  using Op = std::pair<std::string, std::optional<std::string>>;
+  const std::vector<Op> ops = {
+      {"b", ""}, {"b", std::nullopt}, {"", "of no key"}, {"a", std::string(70000, '\xff')}};
+  WriteBatch batch;
+  for (const auto& [key, value] : ops) value ? batch.Put(key, *value) : batch.Delete(key);
+  std::vector<Op> found;
+  for (const WriteBatch::Op op : batch) found.emplace_back(op.key, op.value);
+  EXPECT_EQ(found, ops);
+  EXPECT_EQ(batch.size(), ops.size());
+  batch.Clear();
+  EXPECT_TRUE(batch.empty() && batch.begin() == batch.end());
+}
+
 TEST(PrefixEndTest, IsTheFirstKeyAfterThePrefix) {
   EXPECT_EQ(PrefixEnd("a"), "b");
   EXPECT_EQ(PrefixEnd("a\xff"), "b");

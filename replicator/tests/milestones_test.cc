@@ -69,7 +69,7 @@ TEST(MilestonesTest, KeepsFewPointsAndNeverMakesALagLonger) {
   EXPECT_GT(milestones.LagOf(kShard, Seq(0)).time, hours(1)) << "but it is still one";
   core::WriteBatch batch;
   milestones.Save(&batch);
-  EXPECT_LT(batch.ops()[0].value->size(), 4096u);
+  EXPECT_LT((*batch.begin()).value->size(), 4096u);
   milestones.DropThrough(kShard, Seq(9'999));
   EXPECT_EQ(milestones.LagOf(kShard, Seq(0)).time, seconds(0));
 }

@@ -10,7 +10,7 @@ constexpr RequestOrigin Request(uint64_t number, uint64_t peer = 1) {
 }
 
 TEST(RepeatFilterTest, ARequestIsRepeatedWhileItWaits) {
-  RepeatFilter filter(2);
+  RepeatFilter filter(2, "secret");
   filter.Wait(Request(7));
   EXPECT_TRUE(filter.IsRepeated(Request(7)));
   EXPECT_FALSE(filter.IsRepeated(Request(7, 2))) << "another connection's";
@@ -19,7 +19,7 @@ TEST(RepeatFilterTest, ARequestIsRepeatedWhileItWaits) {
 }
 
 TEST(RepeatFilterTest, OnlyTheLatestAnswersAreRemembered) {
-  RepeatFilter filter(2);
+  RepeatFilter filter(2, "secret");
   for (uint64_t number = 1; number <= 3; ++number) filter.RememberAnswered(Request(number));
   EXPECT_FALSE(filter.IsRepeated(Request(1)));
   EXPECT_TRUE(filter.IsRepeated(Request(2)));

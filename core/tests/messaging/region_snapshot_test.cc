@@ -153,7 +153,7 @@ TEST_F(RegionSnapshotTest, HowTheSourceStandsStaysThere) {
   ASSERT_TRUE(world_.store(0).Write(batch).ok());
   MemoryStore store;
   Install(world_.store(0), &store, 500);
-  for (const WriteBatch::Op& op : batch.ops()) EXPECT_FALSE(store.Get(op.key).has_value());
+  for (const WriteBatch::Op op : batch) EXPECT_FALSE(store.Get(op.key).has_value());
 }
 
 TEST_F(RegionSnapshotTest, GoesOnAfterTheLastRowThatACrashLeft) {
