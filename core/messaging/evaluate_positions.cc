@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "core/messaging/evaluator_impl.h"
 
@@ -19,9 +20,15 @@ bool IsReceived(const std::optional<InboxItem>& item) {
   return item.has_value() && item->message.has_value() && item->to == Uin() && !item->is_recall;
 }
 
+// A message may overtake another while their receiver moves: the mark stays with the later one. Of
+// two ids that can be told only if one region gave both.
 bool Raise(Mark* mark, const Mark& to) {
   if (to.at <= mark->at) return false;
+  const MessageId before = mark->message;
   *mark = to;
+  if (to.message.value() >> kIdCounterBits == before.value() >> kIdCounterBits) {
+    mark->message = std::max(before, to.message);
+  }
   return true;
 }
 
@@ -173,7 +180,11 @@ void Evaluator::Impl::TellDelivered(Uin user) {
     if (counters.telling) Count(user).telling = false;
     return;
   }
-  std::map<Uin, Mark> last;  // by sender
+  struct Latest {
+    Stamp at;                                    // of its last item
+    std::pair<MastershipEpoch, MessageId> sent;  // last: it may have overtaken that one
+  };
+  std::map<Uin, Latest> last;  // by sender
   size_t items = 0;
   uint64_t bytes = 0;
   Stamp told = from;
@@ -185,7 +196,9 @@ void Evaluator::Impl::TellDelivered(Uin user) {
                       told = PlaceOfInboxKey(key).stamp;
                       const auto item = DecodeInboxItem(value);
                       if (IsReceived(item)) {
-                        last[item->message->sender] = {told, item->message->id, 0};
+                        const Message& message = *item->message;
+                        Latest& latest = last[message.sender];
+                        latest = {told, std::max(latest.sent, {message.epoch, message.id})};
                       }
                       return true;
                     });
@@ -193,7 +206,9 @@ void Evaluator::Impl::TellDelivered(Uin user) {
   Counters& changed = Count(user);
   changed.told = left ? told : through;
   changed.telling = left;
-  for (const auto& [sender, mark] : last) SendReceipt(sender, {user, {}, mark});
+  for (const auto& [sender, latest] : last) {
+    SendReceipt(sender, {user, {}, {latest.at, latest.sent.second, 0}});
+  }
   if (!left) return;
   Intent next;
   next.kind = IntentKind::kTell;

@@ -85,6 +85,33 @@ TEST_F(MovesTest, NobodyIsAdoptedBeforeAllThatTheOldHomeHadIsReplayed) {
   EXPECT_TRUE(Alice(1).adopted);
 }
 
+TEST_F(MovesTest, AMessageThatWasOvertakenTakesNoReceiptBack) {
+  for (const bool acknowledges_each : {false, true}) {
+    const Uin carol = world_.NewAccount(0, AccountKind::kUser, acknowledges_each ? "c" : "d");
+    const ShardId shard = ShardOf(carol, kShards);
+    world_.Run(0, RegisterDevice{carol, 1, "phone"});
+    world_.Settle();
+    world_.Run(2, Send(bob_, 1 + 2 * acknowledges_each, carol, "one"));
+    ASSERT_TRUE(Move(0, carol, 1).changed);
+    ApplyAll(2, world_.StreamOf(0, shard));
+    const MessageId two =
+        world_.Run(2, Send(bob_, 2 + 2 * acknowledges_each, carol, "two")).message;
+    ApplyAll(1, world_.StreamOf(2, ShardOf(bob_, kShards)));
+    world_.Settle();
+    ASSERT_EQ(world_.Bodies(1, carol), Lines({"two", "one"}));
+    for (uint64_t version = acknowledges_each ? 1 : 2; version <= 2; ++version) {
+      const Stamp place{{0, 1}, Version(version)};
+      world_.Run(1, Acknowledge{carol, DeviceNumber(1), place});
+      if (acknowledges_each) world_.Run(1, MarkRead{carol, bob_, place});
+      world_.Settle();
+    }
+    const auto page = ReadSync(world_.store(2), {kShards, {}}, bob_, {}, "", {});
+    const Conversation& seen = page->conversations.at(acknowledges_each).conversation;
+    EXPECT_EQ(seen.peers_delivered.message, two);
+    EXPECT_EQ(seen.peers_read.message, acknowledges_each ? two : MessageId());
+  }
+}
+
 TEST_F(MovesTest, TheRememberedIdsAndVersionsComeAlong) {
   const CommandResult first = world_.Run(0, Send(alice_, 7, bob_, "once"));
   world_.Run(2, Send(bob_, 1, alice_, "one"));
