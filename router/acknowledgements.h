@@ -44,9 +44,17 @@ class Acknowledgements {
   // Whether to tell it now; then it counts as told. If only the time is not right it is kept.
   // `given`: up to where the device was sent messages that it has not acknowledged. Senders may
   // wait to hear of them: they may have been sent before the device was known here.
-  bool Tell(core::Instant now, const core::Acknowledge& what, const core::Stamp& given = {}) {
+  // `home`: the epoch in which the user is served here.
+  bool Tell(core::Instant now, const core::Acknowledge& what, const core::Stamp& given = {},
+            core::MastershipEpoch home = {}) {
+    const auto known = users_.find(what.user);
+    if (known != users_.end() && known->second.home != home) {
+      // It is back: what its devices were given elsewhere, and what was told in vain, is not known.
+      known->second = {{}, known->second.told_at, {home, core::Version()}, home};
+    }
     if (!SaysNew(now, what)) return false;
     const bool is_told = TellOrKeep(now, what);
+    if (is_told) users_.at(what.user).home = home;
     OnAwaited(what.user, given);
     return is_told;
   }
@@ -102,6 +110,7 @@ class Acknowledgements {
     core::Stamp told;  // of the device that is furthest
     core::Instant told_at;
     core::Stamp awaited;  // the last that somebody wants to hear of
+    core::MastershipEpoch home;
   };
 
   bool SaysNew(core::Instant now, const core::Acknowledge& what) const {

@@ -5,9 +5,10 @@ namespace homeport::router {
 
 using core::Uin;
 
-void Gateway::Impl::Acknowledge(const core::Acknowledge& what, const core::Stamp& given) {
+void Gateway::Impl::Acknowledge(const core::SyncHead& head, const core::Acknowledge& what,
+                                const core::Stamp& given) {
   if (!region->AcceptsWrites().ok()) return;  // it brings the same again
-  if (acknowledgements.Tell(now, what, given)) TellShard(what);
+  if (acknowledgements.Tell(now, what, given, head.user.account->epoch)) TellShard(what);
 }
 
 void Gateway::Impl::TellWhatWaited() {

@@ -138,7 +138,8 @@ struct Gateway::Impl {
 
   // ---- acknowledgements
   // `given`: as in Acknowledgements::Tell.
-  void Acknowledge(const core::Acknowledge& what, const core::Stamp& given = {});
+  void Acknowledge(const core::SyncHead& head, const core::Acknowledge& what,
+                   const core::Stamp& given = {});
   void NoteAwaited(core::Uin user, const SyncResult& page);
   void TellWhatWaited();
   void TellShard(const core::Acknowledge& what);

@@ -76,7 +76,7 @@ std::optional<ResponseBody> Gateway::Impl::Try(const SyncRequest& request, bool 
   if (!read.ok()) return read.status();
   awaits_group = read->awaits_group;
   if (read->acknowledges) {
-    Acknowledge({request.user, request.device, read->acknowledges->brought});
+    Acknowledge(head, {request.user, request.device, read->acknowledges->brought});
   }
   SyncResult& page = read->result;
   if (request.device != core::DeviceNumber()) NoteAwaited(request.user, page);
@@ -122,11 +122,11 @@ std::optional<ResponseBody> Gateway::Impl::Try(const AwaitNewsRequest& request, 
   if (!read.ok()) return read.status();
   awaits_group = read->awaits_group;
   if (const auto& what = read->acknowledges; what && request.acknowledges) {
-    Acknowledge({request.user, request.device, what->brought});
+    Acknowledge(head, {request.user, request.device, what->brought});
   } else if (what) {
     // A front waits on by itself, with what its client was only given: that tells no more than
     // that the device is there.
-    Acknowledge({request.user, request.device, what->remembered}, what->brought);
+    Acknowledge(head, {request.user, request.device, what->remembered}, what->brought);
   }
   NewsAnswer answer{read->result.snapshot != request.snapshot, false};
   for (const RecordsPlace& place : request.records) {

@@ -253,6 +253,29 @@ TEST_F(GatewayNewsTest, ASenderHearsSoonThatItsMessageHasCome) {
   EXPECT_EQ(delivered(), sent);
 }
 
+TEST_F(GatewayNewsTest, WhatADeviceGotAtAnotherHomeIsToldOnItsReturn) {
+  const Uin alice = NewUser(kSh, "alice");
+  const Uin bob = NewUser(kSh, "bob");
+  const std::string before = SnapshotOf(bob, 1);
+  t.Get<SyncResult>(kSh, SyncRequest{bob, before, 0, 0, 0, DeviceNumber(1)});
+  const core::MessageId sent = t.Get<SentAnswer>(kSh, core::Send(alice, 1, bob, "hi")).message;
+  const auto move = [&](int from, int to) {
+    t.world.Settle();
+    EXPECT_TRUE(t.world.Run(from, core::MoveHome{bob, t.world.IncarnationOf(to)}).changed);
+    t.world.Settle();
+  };
+  move(kSh, kHk);
+  const auto page = t.Get<SyncResult>(kHk, SyncRequest{bob, before, 0, 0, 0, DeviceNumber(1)});
+  ASSERT_EQ(page.messages.size(), 1u);
+  move(kHk, kSh);
+  Await(2, bob, 1, page.snapshot);
+  TickAt(20000);
+  t.world.Settle();
+  const auto seen = t.Get<SyncResult>(kSh, SyncRequest{alice, "", 0, 0, 0});
+  ASSERT_EQ(seen.conversations.size(), 1u);
+  EXPECT_EQ(seen.conversations[0].conversation.peers_delivered.message, sent);
+}
+
 TEST_F(GatewayNewsTest, ACancelledRequestIsForgottenWithoutAnAnswer) {
   const Uin bob = NewUser(kSh, "bob");
   const std::string snapshot = SnapshotOf(bob, 1);
