@@ -20,16 +20,19 @@ bool IsReceived(const std::optional<InboxItem>& item) {
   return item.has_value() && item->message.has_value() && item->to == Uin() && !item->is_recall;
 }
 
-// A message may overtake another while their receiver moves: the mark stays with the later one. Of
-// two ids that can be told only if one region gave both.
 bool Raise(Mark* mark, const Mark& to) {
   if (to.at <= mark->at) return false;
-  const MessageId before = mark->message;
   *mark = to;
-  if (to.message.value() >> kIdCounterBits == before.value() >> kIdCounterBits) {
-    mark->message = std::max(before, to.message);
-  }
   return true;
+}
+
+// A message may overtake another while their receiver moves: the mark stays with the later one. Of
+// two ids that can be told only if one region gave both.
+Mark Following(const Mark& before, Mark next) {
+  if (next.message.value() >> kIdCounterBits == before.message.value() >> kIdCounterBits) {
+    next.message = std::max(before.message, next.message);
+  }
+  return next;
 }
 
 }  // namespace
@@ -104,13 +107,13 @@ CommandResult Evaluator::Impl::operator()(const MarkRead& command) {
   if (through <= conversation.read.at) return result;
   const Result<Mark> mark = MarkAt(user, with, through);
   if (!mark.ok()) return Refused(mark.status());
-  conversation.read = *mark;
+  conversation.read = Following(conversation.read, *mark);
   if (!PutConversation(user, with, conversation, !known.has_value())) {
     return Refused(Status::TooLarge(
         kConversationsMax,
         fmt::format("a user has positions in at most {} conversations", kConversationsMax)));
   }
-  if (mark->message != MessageId()) SendReceipt(with, {user, *mark, {}});
+  if (mark->message != MessageId()) SendReceipt(with, {user, conversation.read, {}});
   result.changed = true;
   return result;
 }
@@ -132,7 +135,8 @@ void Evaluator::Impl::LearnReceipt(Uin user, const Receipt& receipt) {
   const bool read = Raise(&conversation.peers_read, receipt.read);
   // What was read was delivered.
   const Mark& newest = receipt.read.at > receipt.delivered.at ? receipt.read : receipt.delivered;
-  const bool delivered = Raise(&conversation.peers_delivered, newest);
+  Mark& known_delivered = conversation.peers_delivered;
+  const bool delivered = Raise(&known_delivered, Following(known_delivered, newest));
   if (!read && !delivered) return;
   // Others fill half of what the user itself may.
   if (!known && view.CountersOf(user).conversation_rows >= kConversationsMax / 2) return;
