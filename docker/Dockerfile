@@ -9,6 +9,7 @@ FROM debian:bookworm-slim AS base
 # More of Debian: libicu72 where names are of all scripts.
 ARG PACKAGES=
 # librocksdb7.8: for the compressors that it depends on, and for the earlier builds that an upgrade is tried from.
+# libcapnp and libtcmalloc: only for those builds.
 RUN apt-get update -qq \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
       libcapnp-0.9.2 libcpp-httplib0.11 libcurl4 libfmt9 libprometheus-cpp-core1.0 librocksdb7.8 libsodium23 libspdlog1.10 libtcmalloc-minimal4 \

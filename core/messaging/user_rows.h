@@ -64,7 +64,7 @@ std::string EncodeContact(const Contact& contact);
 std::optional<Contact> DecodeContact(std::string_view bytes);
 
 // How far somebody read, or was delivered, in one conversation: a place in the reader's inbox, by
-// which marks are compared, and what lies there.
+// which marks are compared, and what lies there, or the message that overtook it.
 struct Mark {
   Stamp at;                // version 0: nothing yet
   MessageId message;       // one to one; 0: it is not known any more
