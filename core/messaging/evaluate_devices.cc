@@ -113,13 +113,31 @@ CommandResult Evaluator::Impl::operator()(const Acknowledge& command) {
   return result;
 }
 
-size_t Evaluator::Impl::TrimInbox(Uin user, size_t items_max) {
-  const Counters& counters = view.CountersOf(user);
-  std::optional<Stamp> held;  // by the device that has acknowledged least
+std::optional<Stamp> Evaluator::Impl::LeastAcknowledged(const Counters& counters) const {
+  std::optional<Stamp> least;
   for (const DevicePosition& device : counters.devices) {
     if (IsGone(device)) continue;
-    held = std::min(held.value_or(device.acknowledged), device.acknowledged);
+    least = std::min(least.value_or(device.acknowledged), device.acknowledged);
   }
+  return least;
+}
+
+std::optional<int64_t> Evaluator::Impl::LacksSince(Uin user) const {
+  const ShardId its = ShardOf(user, options.shards);
+  const auto held = LeastAcknowledged(ReadCounters(view.store(), its, user).counters);
+  if (!held.has_value()) return std::nullopt;
+  std::optional<int64_t> since_ms;
+  view.store().Scan(InboxKey(its, user, *held) + '\0', InboxEndKey(its, user),
+                    [&](std::string_view, std::string_view value) {
+                      if (const auto item = DecodeInboxItem(value)) since_ms = item->at_ms;
+                      return false;
+                    });
+  return since_ms;
+}
+
+size_t Evaluator::Impl::TrimInbox(Uin user, size_t rows_max) {
+  const Counters& counters = view.CountersOf(user);
+  const std::optional<Stamp> held = LeastAcknowledged(counters);
   auto keep = options.messaging.inbox_retention;
   if (!held.has_value()) keep = std::max(keep, options.messaging.device_gone_after);
   const int64_t before_ms = now_ms() - keep.count();
@@ -134,7 +152,7 @@ size_t Evaluator::Impl::TrimInbox(Uin user, size_t items_max) {
                       const auto item = DecodeInboxItem(value);
                       if (!item.has_value() || item->at_ms > before_ms) return false;
                       through = stamp;
-                      return ++items < items_max;
+                      return ++items < rows_max;
                     });
   if (items == 0) return 0;
   const uint64_t last = view.InboxVersionOf(user);
@@ -167,6 +185,9 @@ Evaluator::Sweep Evaluator::TrimInboxes(Uin after) {
                                                     : impl_->TrimGroup(owner, left);
       if (items == kItemsPerSweep) return {after, true};  // this one may have more
     }
+    // Also of a group that has moved away meanwhile: should it come back, all is looked at anew.
+    if (impl_->group_trim.has_value() && impl_->group_trim->group == owner)
+      impl_->group_trim.reset();
     after = owner;
   }
   return {owners.size() < kOwnersPerSweep ? Uin() : after, more};

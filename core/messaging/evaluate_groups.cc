@@ -196,13 +196,9 @@ void Evaluator::Impl::PostEvent(Uin group, Uin by, GroupEvent event) {
 }
 
 // What is drafted and not applied is younger than anything that may go.
-size_t Evaluator::Impl::TrimGroup(Uin group, size_t items_max) {
-  const auto keep =
-      std::max(options.messaging.group_retention, options.messaging.device_gone_after);
-  const int64_t before_ms = now_ms() - keep.count();
+std::vector<uint64_t> Evaluator::Impl::OldPlaces(Uin group, int64_t before_ms, size_t rows_max) {
   const uint64_t floor = view.CountersOf(group).floor.version.value();
-  uint64_t through = floor;
-  size_t items = 0;
+  std::vector<uint64_t> places;
   view.store().Scan(
       GroupMessageKey(shard(), group, floor) + '\0', PrefixEnd(GroupMessagePrefix(shard(), group)),
       [&](std::string_view key, std::string_view value) {
@@ -211,16 +207,54 @@ size_t Evaluator::Impl::TrimGroup(Uin group, size_t items_max) {
         if (!message.has_value()) return false;
         const int64_t at_ms = message->at_ms != 0 ? message->at_ms : message->message.sent_at_ms;
         if (at_ms > before_ms) return false;
-        through = PlaceOfGroupMessageKey(key).group_seq;
-        return ++items < items_max;
+        places.push_back(PlaceOfGroupMessageKey(key).group_seq);
+        return places.size() < rows_max;
       });
-  if (items == 0) return 0;
+  return places;
+}
+
+// Tombstones count: who has left may still lack what was said before. An item comes into an inbox
+// later than its message into the group, by as long as the regions were apart.
+size_t Evaluator::Impl::SpareWhatMembersLack(GroupTrim* trim, size_t rows_max) const {
+  if (trim->next_member.empty()) return 0;
+  std::vector<Uin> users;
+  view.store().Scan(std::exchange(trim->next_member, {}),
+                    PrefixEnd(MemberPrefix(shard(), trim->group)),
+                    [&](std::string_view key, std::string_view) {
+                      if (users.size() == rows_max) {
+                        trim->next_member = key;
+                        return false;
+                      }
+                      users.push_back(UserOfMemberKey(key));
+                      return true;
+                    });
+  const int64_t apart_ms = options.messaging.device_gone_after.count();
+  for (const Uin user : users) {
+    if (const auto since_ms = LacksSince(user)) {
+      trim->before_ms = std::min(trim->before_ms, *since_ms - apart_ms);
+    }
+  }
+  return users.size();
+}
+
+size_t Evaluator::Impl::TrimGroup(Uin group, size_t rows_max) {
+  if (!group_trim.has_value() || group_trim->group != group) {
+    const auto keep =
+        std::max(options.messaging.group_retention, options.messaging.device_gone_after);
+    const int64_t before_ms = now_ms() - keep.count();
+    if (OldPlaces(group, before_ms, 1).empty()) return 0;
+    group_trim = {group, before_ms, MemberPrefix(shard(), group)};
+  }
+  const size_t members = SpareWhatMembersLack(&*group_trim, rows_max);
+  if (members == rows_max) return members;
+  const std::vector<uint64_t> old = OldPlaces(group, group_trim->before_ms, rows_max - members);
+  if (old.empty()) return members;
   const uint64_t last = view.GroupSeqOf(group);
   Counters& changed = Count(group);
-  draft->TrimGroup(group, floor, through);
-  changed.floor = {view.ResidenceOf(group).at.epoch, Version(through)};
+  draft->TrimGroup(group, changed.floor.version.value(), old.back());
+  changed.floor = {view.ResidenceOf(group).at.epoch, Version(old.back())};
   changed.messages = last;  // the messages may no longer be there to tell
-  return items;
+  return members + old.size();
 }
 
 void Evaluator::Impl::FanOut(Uin group, uint64_t group_seq, Uin without) {

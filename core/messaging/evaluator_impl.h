@@ -76,6 +76,13 @@ struct Evaluator::Impl {
   // Where the next look at rows that may be too old begins.
   std::string old_remembered_from;
   std::string old_parked_from;
+  // The group whose old messages go next. First its members are looked at, some in each entry.
+  struct GroupTrim {
+    Uin group;
+    int64_t before_ms = 0;    // what came until then may go, for all who were looked at
+    std::string next_member;  // key; empty: all were
+  };
+  std::optional<GroupTrim> group_trim;
   // Of the journal: the highest number known or drafted.
   uint64_t last_journal = 0;
 
@@ -355,9 +362,16 @@ struct Evaluator::Impl {
     return now_ms() - device.seen_at_ms > options.messaging.device_gone_after.count();
   }
   bool ForgetGoneDevice(Uin user, Counters* counters);
-  // Removes at most `items_max` items; answers how many.
-  size_t TrimInbox(Uin user, size_t items_max);
-  size_t TrimGroup(Uin group, size_t items_max);
+  // The least that a device which is not gone has acknowledged; nullopt: there is none.
+  std::optional<Stamp> LeastAcknowledged(const Counters& counters) const;
+  // When the first item came that such a device lacks, as far as it is known here. Of any user.
+  std::optional<int64_t> LacksSince(Uin user) const;
+  // These remove, or look at, at most `rows_max` rows, and answer how many. So many: call again.
+  size_t TrimInbox(Uin user, size_t rows_max);
+  size_t TrimGroup(Uin group, size_t rows_max);
+  size_t SpareWhatMembersLack(GroupTrim* trim, size_t rows_max) const;
+  // The places of the group's first messages, as long as they came until `before_ms`.
+  std::vector<uint64_t> OldPlaces(Uin group, int64_t before_ms, size_t rows_max);
   // Of the next rows of a table those whose value is too old; then it begins again.
   std::vector<std::string> NextOld(Table table, std::string* from,
                                    const std::function<bool(std::string_view value)>& is_old) const;

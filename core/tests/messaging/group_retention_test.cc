@@ -20,7 +20,7 @@ MessagingOptions Options() {
   return options;
 }
 
-// A group of region 0 with a member there and one in region 1; both have a device that has nothing.
+// A group of region 0 with a member there and one in region 1.
 struct Room {
   Room() : world(2, kShards, Options()) {
     alice = world.NewAccount(0, AccountKind::kUser, "alice");
@@ -44,11 +44,21 @@ struct Room {
     return rows;
   }
   std::vector<SyncMessage> Bobs() { return world.Inbox(1, bob); }
+  void RegisterBobsDevice() { device = world.Run(1, RegisterDevice{bob, 1, "phone"}).device; }
+  // For so long it comes every ten hours, and says that it has so many items.
+  void KeepComing(hours time, uint64_t items) {
+    for (; time > hours(0); time -= hours(10)) {
+      world.Pass(hours(10));
+      EXPECT_TRUE(world.Run(1, Acknowledge{bob, device, {{}, Version(items)}}).status.ok());
+    }
+    world.Settle();
+  }
 
   World world;
   Uin alice;
   Uin bob;
   Uin group;
+  DeviceNumber device;
 };
 
 TEST(GroupRetentionTest, WhatIsOldGoesInEveryRegion) {
@@ -83,6 +93,61 @@ TEST(GroupRetentionTest, WhoComesLateIsToldThatItIsGoneAndGetsTheRest) {
   EXPECT_TRUE(got[0].body.empty());
   EXPECT_FALSE(got[1].expired);
   EXPECT_EQ(got[1].body, "message 2");
+}
+
+// It held its inbox's references, and got them as expired.
+TEST(GroupRetentionTest, StaysUntilADeviceThatKeepsComingHasIt) {
+  Room room;
+  room.RegisterBobsDevice();
+  room.Say(1);
+  room.KeepComing(hours(30), 1);
+  room.Say(2);
+  room.KeepComing(hours(200), 1);
+  room.Sweep();
+  EXPECT_EQ(room.Kept(1), 1u) << "what it has goes";
+  EXPECT_EQ(room.Bobs().back().body, "message 2");
+  room.KeepComing(hours(10), 2);
+  room.Sweep();
+  EXPECT_EQ(room.Kept(1), 0u);
+}
+
+TEST(GroupRetentionTest, ADeviceThatIsGoneHoldsNothing) {
+  Room room;
+  room.RegisterBobsDevice();
+  room.Say(1);
+  room.KeepComing(hours(200), 0);
+  room.world.Pass(hours(21));
+  room.Sweep();
+  EXPECT_EQ(room.Kept(1), 0u);
+}
+
+TEST(GroupRetentionTest, StaysForWhoGotItLateAndHasLeft) {
+  Room room;
+  room.RegisterBobsDevice();
+  ASSERT_TRUE(room.world.Run(0, Post(room.alice, 1, room.group, "hi")).status.ok());
+  room.KeepComing(hours(10), 0);  // only at its end the regions hear of each other
+  ASSERT_TRUE(room.world.Run(0, LeaveGroup{room.group, room.bob}).changed);
+  room.KeepComing(hours(200), 0);
+  room.Sweep();
+  EXPECT_EQ(room.Bobs().back().body, "hi");
+}
+
+// Exactly two entries' worth, and bob is the last one.
+TEST(GroupRetentionTest, ManyMembersAreLookedAtInSteps) {
+  Room room;
+  for (int i = 2; i < 2048; ++i) {
+    const Uin user = room.world.NewAccount(0, AccountKind::kUser, "u" + std::to_string(i));
+    ASSERT_TRUE(room.world.Run(0, JoinGroup{room.group, user}).changed);
+    ASSERT_LT(user, room.bob);
+  }
+  room.RegisterBobsDevice();
+  room.Say(1);
+  room.KeepComing(hours(200), 0);
+  room.Sweep();
+  EXPECT_EQ(room.Kept(1), 1u);
+  room.KeepComing(hours(10), 1);
+  room.Sweep();
+  EXPECT_EQ(room.Kept(1), 0u);
 }
 
 // Places are never given twice, though no row is left to tell the last one.
