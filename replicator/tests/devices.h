@@ -55,7 +55,7 @@ class Devices {
     for (const Device& device : devices_) {
       SCOPED_TRACE("device " + std::to_string(device.number.value()));
       if (takeovers_) {
-        if (!device.restored) chat_.CheckReceived(device.person, WithoutRetried(device));
+        CheckAfterTakeovers(device);
         continue;
       }
       chat_.CheckReceived(device.person, device.ever.messages);
@@ -110,17 +110,27 @@ class Devices {
     return homes.empty() ? person.home : homes.front();
   }
 
-  // Without what it had got from a region that died with it, and whose sender got no answer and
-  // sent it again: it has that under both ids (docs/return.md, "Not yet").
-  std::vector<core::SyncMessage> WithoutRetried(const Device& device) const {
+  // A backup may hold a snapshot of a dead home, and takes back what is trimmed since: the device
+  // got all at some time, and has all that is kept.
+  void CheckAfterTakeovers(const Device& device) const {
     const Chat::Person& owner = chat_.people()[device.person];
     std::set<core::MessageId> in_inbox;
-    for (const auto& one : Inbox(world_, HomeOf(owner), owner.uin)) in_inbox.insert(one.id);
+    for (const auto& one : Inbox(world_, HomeOf(owner), owner.uin)) {
+      in_inbox.insert(one.id);
+      EXPECT_TRUE(device.now.received.Has(one.id)) << "a gap: " << one.body;
+    }
+    const Received& got = device.restored ? device.ever : device.now.received;
+    chat_.CheckReceived(device.person, WithoutRetried(got.messages, in_inbox));
+  }
+
+  // Without what it had got from a region that died with it, and whose sender got no answer and
+  // sent it again: it has that under both ids (docs/return.md, "Not yet").
+  static std::vector<core::SyncMessage> WithoutRetried(std::vector<core::SyncMessage> received,
+                                                       const std::set<core::MessageId>& in_inbox) {
     std::set<std::string> kept;
-    for (const auto& one : device.now.received.messages) {
+    for (const auto& one : received) {
       if (in_inbox.contains(one.id)) kept.insert(one.body);
     }
-    std::vector<core::SyncMessage> received = device.now.received.messages;
     std::erase_if(received, [&](const auto& one) {
       return !in_inbox.contains(one.id) && kept.contains(one.body);
     });
