@@ -138,10 +138,11 @@ void Calls::HearWhetherMoved(Instant now, const Response& response, CallsOutput*
   if (at == calls_.end() || shown == nullptr || !shown->account) return;
   const AccountView& account = *shown->account;
   const auto known = homes_.find(at->second.route.subject);
-  const MastershipEpoch epoch = known != homes_.end() ? known->second.epoch : MastershipEpoch{};
   // Another call of the same user may have heard it first.
   const bool is_known = known != homes_.end() && known->second.incarnation == account.home;
-  if (account.home == at->second.target || (account.epoch <= epoch && !is_known)) return;
+  const bool is_news = account.epoch > EpochOf(at->second.route.subject) ||
+                       (known == homes_.end() && !options_.homes_from_ids);
+  if (account.home == at->second.target || (!is_news && !is_known)) return;
   if (Find(account.home) == nullptr) return;  // the greetings will tell of it
   FollowMoved(now, at, Status::Moved(account.home, account.epoch, "its home is elsewhere"), out);
 }
@@ -162,6 +163,11 @@ void Calls::Remember(Uin uin, Incarnation home, MastershipEpoch epoch) {
   if (homes_by_age_.size() <= options_.homes_max) return;
   homes_.erase(homes_by_age_.front());
   homes_by_age_.pop_front();
+}
+
+MastershipEpoch Calls::EpochOf(Uin uin) const {
+  const auto known = homes_.find(uin);
+  return known != homes_.end() ? known->second.epoch : MastershipEpoch{};
 }
 
 CallId Calls::Start(Instant now, Route route, RequestBody body, Instant deadline,
@@ -213,9 +219,8 @@ void Calls::Send(Instant now, uint64_t number, Call* call, CallsOutput* out) {
       std::clamp(call->resend_after * 2, first, std::max(first, options_.resend_after_max));
   SetTimer(number, call, now + call->resend_after);
   // Whoever knows less than we do waits until it has heard of the move.
-  const auto known =
-      call->route.kind == Route::Kind::kHome ? homes_.find(call->route.subject) : homes_.end();
-  const MastershipEpoch epoch = known != homes_.end() ? known->second.epoch : MastershipEpoch{};
+  const MastershipEpoch epoch =
+      call->route.kind == Route::Kind::kHome ? EpochOf(call->route.subject) : MastershipEpoch{};
   out->sends.push_back({call->target, number,
                         EncodeRequest(number, call->body, epoch, regions_.front().incarnation)});
 }
@@ -252,6 +257,22 @@ void Calls::RetryLater(Instant now, uint64_t number, Call* call, Duration at_lea
   SetTimer(number, call, now + wait + wait / 256 * spread);
 }
 
+std::vector<uint64_t> Calls::GoingTogether(uint64_t number) const {
+  const Call& moved = calls_.at(number);
+  if (moved.route.kind != Route::Kind::kHome) return {number};
+  std::vector<uint64_t> numbers;
+  for (const auto& [due, other] : timers_) {
+    const Call& call = calls_.at(other);
+    const bool goes_along = call.sent && call.route.subject == moved.route.subject &&
+                            call.target == moved.target && call.asked_for == Incarnation() &&
+                            call.redirects < options_.redirects_at_once_max &&
+                            std::holds_alternative<core::SendMessage>(call.body);
+    if (other == number || goes_along) numbers.push_back(other);
+  }
+  std::ranges::sort(numbers, {}, [&](uint64_t one) { return calls_.at(one).id; });
+  return numbers;
+}
+
 void Calls::FollowMoved(Instant now, CallMap::iterator at, const Status& moved, CallsOutput* out) {
   Call& call = at->second;
   // Another region says so, too.
@@ -260,9 +281,10 @@ void Calls::FollowMoved(Instant now, CallMap::iterator at, const Status& moved, 
     call.target = moved.home();
     return RetryLater(now, at->first, &call, Duration(0));
   }
-  const bool follows =
-      call.route.kind == Route::Kind::kHome || call.route.kind == Route::Kind::kName;
-  if (!follows || ++call.redirects > options_.redirects_max) return Finish(at, moved, out);
+  if (call.route.kind == Route::Kind::kFixed || ++call.redirects > options_.redirects_max) {
+    return Finish(at, moved, out);
+  }
+  if (call.route.kind == Route::Kind::kAny) call.route.kind = Route::Kind::kName;
   if (Find(moved.home()) == nullptr) {  // it was added since: who knows of it says where it is
     out->greet.push_back(call.target);
     call.last_error = moved;
@@ -273,12 +295,18 @@ void Calls::FollowMoved(Instant now, CallMap::iterator at, const Status& moved, 
     Remember(call.route.subject, moved.home(), moved.epoch());
   }
   out->redirects.push_back({call.target, moved.home(), call.route.subject});
-  call.target = moved.home();
   if (call.redirects > options_.redirects_at_once_max) {
+    call.target = moved.home();
     call.last_error = moved;
     return RetryLater(now, at->first, &call, Duration(0));
   }
-  SendAnew(now, at, out);
+  const uint64_t told = at->first;
+  for (const uint64_t number : GoingTogether(told)) {
+    const auto one = calls_.find(number);
+    if (number != told) ++one->second.redirects;
+    one->second.target = moved.home();
+    SendAnew(now, one, out);
+  }
 }
 
 void Calls::Receive(Instant now, Incarnation region, std::string_view bytes, CallsOutput* out) {
@@ -303,12 +331,17 @@ void Calls::Receive(Instant now, Incarnation region, std::string_view bytes, Cal
   Call& call = at->second;
   const auto* error = std::get_if<Status>(&response->body);
   if (error == nullptr) {
-    if (call.route.kind == Route::Kind::kHome) Remember(call.route.subject, region, {});
+    if (call.route.kind == Route::Kind::kHome) {
+      // Who serves what the remembered home refused is the later one. Else the answer may be late.
+      const Uin subject = call.route.subject;
+      const bool is_later = call.asked_for != Incarnation();
+      Remember(subject, region, is_later ? EpochOf(subject) : MastershipEpoch{});
+    }
     return Finish(at, std::move(response->body), out);
   }
+  call.target = region;
   if (error->code() == Code::kMoved) return FollowMoved(now, at, *error, out);
   if (!IsNotNow(error->code())) return Finish(at, *error, out);
-  call.target = region;
   Refused(&call);
   call.last_error = *error;
   const uint64_t asked_ms = error->code() == Code::kOverloaded ? error->detail() : 0;
@@ -317,6 +350,7 @@ void Calls::Receive(Instant now, Incarnation region, std::string_view bytes, Cal
 
 void Calls::Reconnected(Instant now, Incarnation region, CallsOutput* out) {
   lost_.erase(region);
+  out->greet.push_back(region);
   std::vector<uint64_t> held;
   for (const auto& [due, number] : timers_) {
     const Call& call = calls_.at(number);

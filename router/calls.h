@@ -21,6 +21,8 @@
 //      a home (one has not learned yet) are not flooded
 //  (6) a home that is silent may be none any more, as a region that was drained and stopped: the
 //      others are asked in turn where the subject lives, while the request waits on
+//  (7) a sender's messages follow any MOVED about it together and in order: else a new one, which
+//      goes straight to the new home, would pass those that the old one has not answered yet
 //
 // Pure: no sockets or clock; pseudo-random only from the seed given. Not thread safe.
 #pragma once
@@ -66,7 +68,7 @@ struct Route {
     kFixed,  // to `region` only
     kHome,   // where `subject` is homed: as remembered, else its birth region; follows MOVED
     kName,   // to `region`, the home of a name's partition as far as we know; follows MOVED
-    kAny,    // to the preferred region, to the next one while there is no answer
+    kAny,    // to the preferred region, to the next one while there is no answer; MOVED: as kName
   };
   Kind kind = Kind::kAny;
   core::Incarnation region;
@@ -123,7 +125,8 @@ class Calls {
   void Receive(core::Instant now, core::Incarnation region, std::string_view bytes,
                CallsOutput* out);
   // The connection to this region is a new one: what its gateway held for us, it may have forgotten
-  // by its restart. All that is asked there and may be held goes out again, unchanged.
+  // by its restart. All that is asked there and may be held goes out again, unchanged. And it is
+  // greeted: it may have been started again to know of a new region.
   void Reconnected(core::Instant now, core::Incarnation region, CallsOutput* out);
   // There is no connection to this region any more. While that is so and something is asked, the
   // others are asked now and then whether it is dead.
@@ -170,6 +173,8 @@ class Calls {
   // One that is not blocked, if there is any.
   core::Incarnation NextRegion(core::Incarnation after) const;
   void Remember(core::Uin uin, core::Incarnation home, core::MastershipEpoch epoch);
+  // The lowest, if none is remembered.
+  core::MastershipEpoch EpochOf(core::Uin uin) const;
   // Whether the gateway may hold its answer back.
   static bool IsHeld(const Call& call, core::Instant now);
   void SetTimer(uint64_t number, Call* call, core::Instant at);
@@ -180,6 +185,8 @@ class Calls {
   void RetryLater(core::Instant now, uint64_t number, Call* call, core::Duration at_least);
   void FollowMoved(core::Instant now, CallMap::iterator at, const core::Status& moved,
                    CallsOutput* out);
+  // That call and those that go with it (7), by when they were started.
+  std::vector<uint64_t> GoingTogether(uint64_t number) const;
   void GiveUp(CallMap::iterator at, CallsOutput* out);
   void Finish(CallMap::iterator at, core::Result<ResponseBody> answer, CallsOutput* out);
 

@@ -336,9 +336,9 @@ Result<ResponseBody> ClientImpl::AskAny(const Route& route, RequestBody body, In
 
 void ClientImpl::SendAsync(Uin from, ClientMessageId id, Uin to, bool to_group,
                            std::string_view body, SentCallback callback) {
-  const CallId call = calls_.Start(
-      Now(), {.kind = Route::Kind::kHome, .region = {}, .subject = from, .hold_until = {}},
-      core::SendMessage{from, id, to, to_group, std::string(body)}, Deadline(), &output_);
+  const CallId call = calls_.Start(Now(), HomeOf(from),
+                                   core::SendMessage{from, id, to, to_group, std::string(body)},
+                                   Deadline(), &output_);
   callbacks_.emplace(call, [callback = std::move(callback)](const Result<ResponseBody>& answer) {
     const Result<SentAnswer> sent = Expected<SentAnswer>(answer);
     callback(sent.ok() ? Result<MessageId>(sent->message) : sent.status());
@@ -346,12 +346,8 @@ void ClientImpl::SendAsync(Uin from, ClientMessageId id, Uin to, bool to_group,
 }
 
 void ClientImpl::ChangeAsync(const core::ChangeCommand& command, ChangedCallback callback) {
-  const CallId call = calls_.Start(Now(),
-                                   {.kind = Route::Kind::kHome,
-                                    .region = {},
-                                    .subject = core::SubjectOf(command),
-                                    .hold_until = {}},
-                                   command, Deadline(), &output_);
+  const CallId call =
+      calls_.Start(Now(), HomeOf(core::SubjectOf(command)), Once(command), Deadline(), &output_);
   callbacks_.emplace(call, [callback = std::move(callback)](const Result<ResponseBody>& answer) {
     const Result<ChangedAnswer> changed = Expected<ChangedAnswer>(answer);
     callback(changed.ok() ? Result<bool>(changed->changed) : changed.status());

@@ -185,7 +185,7 @@ void ClientImpl::OnNameKnown(const CreationPtr& creation, const ResolvedAnswer& 
 void ClientImpl::ReserveHandle(const CreationPtr& creation) {
   const std::string& handle = creation->wanted.handle;
   if (handle.empty()) return ClaimName(creation);
-  Next(creation, ToPartition(), core::ReserveHandle{{}, creation->uin, handle},
+  Next(creation, AnyRegion(), core::ReserveHandle{{}, creation->uin, handle},
        &ClientImpl::OnHandleReserved);
 }
 

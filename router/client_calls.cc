@@ -19,13 +19,6 @@ namespace {
 // How long one request may wait at the gateway; then it is asked again.
 constexpr Duration kHoldMax = std::chrono::seconds(5);
 
-Route HomeOf(Uin subject) {
-  return {.kind = Route::Kind::kHome, .region = {}, .subject = subject, .hold_until = {}};
-}
-Route AnyRegion() {
-  return {};
-}
-
 uint32_t Narrow(size_t n) {
   return static_cast<uint32_t>(std::min<size_t>(n, UINT32_MAX));
 }
@@ -222,11 +215,7 @@ Result<SyncResult> ClientImpl::Sync(Uin user, const std::string& snapshot, core:
 Result<core::RecordRead> ClientImpl::ReadRecord(Uin user, const std::string& table,
                                                 const std::string& key, ReadLevel level,
                                                 core::Stamp at_least) {
-  Route route = level == ReadLevel::kLatest ? HomeOf(user) : AnyRegion();
-  if (level == ReadLevel::kCritical) {
-    // Where connected; what is too old there is asked for at home.
-    route = Near(regions_.front().incarnation);
-  }
+  const Route route = level == ReadLevel::kLatest ? HomeOf(user) : AnyRegion();
   return Ask<core::RecordRead>(route, ReadRecordRequest{user, table, key, level, at_least},
                                Deadline());
 }

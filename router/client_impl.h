@@ -30,6 +30,14 @@ inline Route Near(Incarnation region) {
   route.kind = Route::Kind::kName;
   return route;
 }
+// Where `subject` is at home.
+inline Route HomeOf(Uin subject) {
+  return {.kind = Route::Kind::kHome, .region = {}, .subject = subject, .hold_until = {}};
+}
+// The nearest region that answers, or the one that it names.
+inline Route AnyRegion() {
+  return {};
+}
 
 class ClientImpl : public Client {
  public:
@@ -165,7 +173,6 @@ class ClientImpl : public Client {
   static Status WithoutHandle(const Creation& creation, const Status& why);
   Incarnation NamePartition(const std::string& name) const;
   // ---- client_names.cc
-  Route ToPartition() const;
   void ClaimUntil(core::Instant deadline, Uin owner, const std::string& name,
                   ChangedCallback callback);
   void TakeUntil(core::Instant deadline, Uin owner, const std::string& name,

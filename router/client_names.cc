@@ -5,26 +5,15 @@
 
 namespace homeport::router {
 
-// Names that are unique in the cluster, and blocks of ids (docs/names.md).
+// Names that are unique in the cluster, and blocks of ids (docs/names.md). Every gateway knows the
+// partition of a name, and where that is at home.
 
 namespace {
-
-Route HomeOf(Uin subject) {
-  return {.kind = Route::Kind::kHome, .region = {}, .subject = subject, .hold_until = {}};
-}
 
 // Of a name whose release is still on its way.
 constexpr core::Duration kBetweenClaims = std::chrono::milliseconds(100);
 
 }  // namespace
-
-// The nearest gateway knows the partition of the name, and where that is at home.
-Route ClientImpl::ToPartition() const {
-  return {.kind = Route::Kind::kName,
-          .region = regions_.front().incarnation,
-          .subject = {},
-          .hold_until = {}};
-}
 
 Result<bool> ClientImpl::ClaimHandle(Uin owner, const std::string& name) {
   std::optional<Result<bool>> claimed;
@@ -40,7 +29,7 @@ void ClientImpl::ClaimHandleAsync(Uin owner, const std::string& name, ChangedCal
 void ClientImpl::ClaimUntil(core::Instant deadline, Uin owner, const std::string& name,
                             ChangedCallback callback) {
   Start<WrittenAnswer>(
-      ToPartition(), core::ReserveHandle{{}, owner, name}, deadline,
+      AnyRegion(), core::ReserveHandle{{}, owner, name}, deadline,
       [=, this, callback = std::move(callback)](const Result<WrittenAnswer>& reserved) {
         if (!reserved.ok()) return callback(reserved.status());
         TakeUntil(deadline, owner, name, *reserved, callback);
@@ -66,7 +55,7 @@ void ClientImpl::TakeUntil(core::Instant deadline, Uin owner, const std::string&
 // As it is compared; gateways of before do not say how.
 Result<std::string> ClientImpl::Folded(const std::string& name) {
   ASSIGN_OR_RETURN(const HandleAnswer near,
-                   Ask<HandleAnswer>(Route{}, FindHandleRequest{name, false}, Deadline()));
+                   Ask<HandleAnswer>(AnyRegion(), FindHandleRequest{name, false}, Deadline()));
   return near.name.empty() ? core::FoldName(name, {}) : near.name;
 }
 
@@ -105,10 +94,10 @@ Result<std::optional<core::Handle>> ClientImpl::FindHandle(const std::string& na
   const core::Instant deadline = Deadline();
   const FindHandleRequest request{name, latest};
   if (!latest) {
-    ASSIGN_OR_RETURN(const HandleAnswer near, Ask<HandleAnswer>(Route{}, request, deadline));
+    ASSIGN_OR_RETURN(const HandleAnswer near, Ask<HandleAnswer>(AnyRegion(), request, deadline));
     return near.handle;
   }
-  ASSIGN_OR_RETURN(HandleAnswer answer, Ask<HandleAnswer>(ToPartition(), request, deadline));
+  ASSIGN_OR_RETURN(HandleAnswer answer, Ask<HandleAnswer>(AnyRegion(), request, deadline));
   using core::HandleState;
   if (!answer.handle) return answer.handle;
   core::Handle& handle = *answer.handle;
@@ -129,19 +118,19 @@ Result<std::optional<core::Handle>> ClientImpl::FindHandle(const std::string& na
 
 void ClientImpl::FindHandleAsync(const std::string& name, HandleCallback callback) {
   Start<HandleAnswer>(
-      Route{}, FindHandleRequest{name, false}, Deadline(),
+      AnyRegion(), FindHandleRequest{name, false}, Deadline(),
       [callback = std::move(callback)](const Result<HandleAnswer>& near) {
         callback(near.ok() ? Result<std::optional<core::Handle>>(near->handle) : near.status());
       });
 }
 
 Result<core::OwnedHandles> ClientImpl::HandlesOf(Uin owner, bool latest) {
-  return Ask<core::OwnedHandles>(latest ? HomeOf(owner) : Route{}, HandlesOfRequest{owner, latest},
-                                 Deadline());
+  return Ask<core::OwnedHandles>(latest ? HomeOf(owner) : AnyRegion(),
+                                 HandlesOfRequest{owner, latest}, Deadline());
 }
 
 void ClientImpl::HandlesOfAsync(Uin owner, HandlesCallback callback) {
-  Start<core::OwnedHandles>(Route{}, HandlesOfRequest{owner, false}, Deadline(),
+  Start<core::OwnedHandles>(AnyRegion(), HandlesOfRequest{owner, false}, Deadline(),
                             std::move(callback));
 }
 

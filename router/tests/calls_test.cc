@@ -5,6 +5,7 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace homeport::router {
@@ -559,6 +560,78 @@ TEST_F(CallsTest, KeepsTheOrderOfSends) {
     const auto request = DecodeRequest(out.sends[i].bytes);
     EXPECT_EQ(std::get<core::SendMessage>(request.body).client_message, ClientMessageId(i));
   }
+}
+
+// A third one went straight to the new home, before the old one had answered the second.
+TEST_F(CallsTest, KeepsTheOrderOfSendsThatFollowMoved) {
+  const auto send = [&](Uin from, uint64_t id) {
+    Start(HomeOf(from), core::SendMessage{from, ClientMessageId(id), Uin(1), false, "x"});
+  };
+  send(kAlice, 1);
+  send(kAlice, 2);
+  send(Uin(core::MakeId(kSh, 11)), 9);
+  const auto first = std::exchange(out.sends, {});
+  Moved(first[0], kHk, 1);
+  send(kAlice, 3);
+  Moved(first[1], kHk, 1);
+  std::vector<uint64_t> ids;
+  for (const auto& sent : out.sends) {
+    EXPECT_EQ(sent.region, kHk);
+    ids.push_back(
+        std::get<core::SendMessage>(DecodeRequest(sent.bytes).body).client_message.value());
+  }
+  EXPECT_EQ(ids, (std::vector<uint64_t>{1, 2, 3}));
+}
+
+TEST_F(CallsTest, SendsFollowAMovedThatAnotherCallOfTheirSenderGot) {
+  Start(HomeOf(kAlice), SyncRequest{kAlice, "", 0, 0, 0});
+  const auto sync = Sent();
+  Start(HomeOf(kAlice), Hi());
+  Sent();
+  Moved(sync, kHk, 1);
+  ASSERT_EQ(out.sends.size(), 2u);
+  EXPECT_EQ(out.sends[1].region, kHk);
+}
+
+TEST_F(CallsTest, SendsThatGoTogetherDoNotFloodRegionsThatDisagree) {
+  for (int i = 0; i < 50; ++i) Start(HomeOf(kAlice), Hi());
+  for (size_t i = 0; i < out.sends.size() && i < 10000; ++i) {
+    const CallsOutput::Send sent = out.sends[i];
+    Moved(sent, sent.region == kSh ? kHk : kSh);
+  }
+  EXPECT_EQ(out.sends.size(), 50u * (1 + 4));
+}
+
+// Every later call began with four refusals again.
+TEST_F(CallsTest, RemembersWhoServedWhatTheRememberedHomeRefused) {
+  Start(HomeOf(kAlice), Hi());
+  Moved(Sent(), kHk, 1);
+  CallsOutput::Send sent = Sent();
+  for (int i = 0; i < 10 && sent.region == kHk; ++i, sent = Sent()) {
+    Answer(sent, Status::NoQuorum("no room"));
+    RunUntil(15000);
+  }
+  ASSERT_EQ(sent.region, kCa);
+  Answer(sent, SentAnswer{MessageId(9)});
+  Start(HomeOf(kAlice), Hi());
+  EXPECT_EQ(Sent().region, kCa);
+}
+
+TEST_F(CallsTest, AsksARegionThatWasStartedAgainWhichOthersThereAre) {
+  calls.Reconnected(now, kHk, &out);
+  EXPECT_EQ(out.greet, std::vector<Incarnation>{kHk});
+}
+
+TEST_F(CallsTest, WhoNeverMovedIsFoundWithoutReadingIdsWhileThePreferredRegionIsSilent) {
+  Calls client({.homes_from_ids = false}, {{"hk", kHk, "b"}, {"sh", kSh, "a"}});
+  client.Start(now, HomeOf(kAlice), Hi(), At(15000), &out);
+  client.Tick(At(1000), &out);
+  out.sends.clear();
+  ResolvedAnswer shown;
+  shown.account.emplace().uin = kAlice;
+  shown.account->home = kSh;
+  client.Receive(At(1000), kSh, EncodeResponse(out.inquiries.at(0).number, shown), &out);
+  EXPECT_EQ(Sent().region, kSh);
 }
 
 TEST_F(CallsTest, WhoHasLeftASilentRegionIsFoundByAskingTheOthers) {

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <future>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <thread>
@@ -220,6 +221,37 @@ TEST(ClientTest, ReadsElsewhereWhenItsRegionIsSilent) {
   silent = true;
   EXPECT_EQ(Must(client->Find(kUser, "alice"))->uin, alice.uin);
   EXPECT_TRUE(Must(client->Show(alice.uin)));
+}
+
+TEST(ClientTest, WhatAnyGatewayCanSendOnDoesNotWaitForASilentOne) {
+  std::atomic<bool> silent = false;
+  FakeCluster cluster([&](int region, const RequestBody&) {
+    return silent && region == kSh ? Act::kDrop : Act::kServe;
+  });
+  const auto client = cluster.Connect(kSh);
+  const Uin alice = Must(client->Create(kUser, "alice", "ca")).uin;
+  const auto written = Must(client->WriteRecord(core::PutRecord{alice, "drafts", "k", "v"}));
+  silent = true;
+  EXPECT_TRUE(client->ReadRecord(alice, "drafts", "k", ReadLevel::kCritical, written.version).ok());
+  EXPECT_TRUE(client->ClaimHandle(alice, NameOf(kCa)).ok());
+}
+
+// It went without an id: sent again, it was made again, and failed its own test.
+TEST(ClientTest, AChangeInFlightIsMadeOnceThoughItsAnswerIsLost) {
+  std::atomic<bool> loses = false;
+  FakeCluster cluster([&](int, const RequestBody& request) {
+    const bool is_change = std::holds_alternative<core::ChangeCommand>(request);
+    return is_change && loses.exchange(false) ? Act::kLoseAnswer : Act::kServe;
+  });
+  const auto client = cluster.Connect(kSh);
+  const Uin alice = Must(client->Create(kUser, "alice", "sh")).uin;
+  const auto first = Must(client->WriteRecord(core::PutRecord{alice, "drafts", "k", "1"}));
+  loses = true;
+  std::optional<Result<bool>> changed;
+  client->ChangeAsync(core::PutRecord{alice, "drafts", "k", "2", {}, first.version},
+                      [&](const Result<bool>& answer) { changed = answer; });
+  while (client->in_flight() > 0) client->Poll(seconds(1));
+  EXPECT_TRUE(changed.value().ok()) << changed->status();
 }
 
 TEST(ClientTest, ListsEverythingByName) {
