@@ -226,14 +226,14 @@ TEST(ClientTest, ReadsElsewhereWhenItsRegionIsSilent) {
 TEST(ClientTest, WhatAnyGatewayCanSendOnDoesNotWaitForASilentOne) {
   std::atomic<bool> silent = false;
   FakeCluster cluster([&](int region, const RequestBody&) {
-    return silent && region == kSh ? Act::kDrop : Act::kServe;
+    return silent && region == kHk ? Act::kDrop : Act::kServe;
   });
-  const auto client = cluster.Connect(kSh);
+  const auto client = cluster.Connect(kHk);
   const Uin alice = Must(client->Create(kUser, "alice", "ca")).uin;
   const auto written = Must(client->WriteRecord(core::PutRecord{alice, "drafts", "k", "v"}));
   silent = true;
   EXPECT_TRUE(client->ReadRecord(alice, "drafts", "k", ReadLevel::kCritical, written.version).ok());
-  EXPECT_TRUE(client->ClaimHandle(alice, NameOf(kCa)).ok());
+  EXPECT_TRUE(client->ClaimHandle(alice, "harbour").ok()) << "its partition is in sh";
 }
 
 // It went without an id: sent again, it was made again, and failed its own test.
