@@ -147,7 +147,11 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
     const bool is_own = before->owner == command.owner;
     const bool claimed =
         before->state == HandleState::kReserved || before->state == HandleState::kOwned;
-    if (claimed && is_own) {
+    const Uin may = before->heir != Uin() ? before->heir : before->owner;
+    const bool is_held_back = may != command.owner && now_ms() < before->until_ms &&
+                              names.bug != PlantedHandleBug::kHoldsNothingBack;
+    // A name that is held back for another one is reserved for who is only asked about it.
+    if (claimed && is_own && !is_held_back) {
       result.number = before->claim;
       return result;
     }
@@ -167,9 +171,7 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
       return Refused(Status::Unavailable(fmt::format(
           "{} is claiming this name at this moment; try again", before->owner.value())));
     }
-    const Uin may = before->heir != Uin() ? before->heir : before->owner;
-    if (before->state == HandleState::kHeld && may != command.owner &&
-        now_ms() < before->until_ms && names.bug != PlantedHandleBug::kHoldsNothingBack) {
+    if (before->state == HandleState::kHeld && is_held_back) {
       return Refused(Status::Taken(
           before->owner,
           fmt::format("this name was released by {} and is held back for {} more s",
@@ -307,6 +309,8 @@ void Evaluator::Impl::Free(Uin partition, const HandleNews& news) {
   if (handle->others.empty()) return PutHandle(partition, news.name, *handle);
   const HandleClaim next = handle->others.front();
   handle->others.erase(handle->others.begin());
+  // The next one may be none either: its word may have been overtaken by its release.
+  if (is_held && handle->heir == Uin()) handle->heir = handle->owner;
   handle->state = HandleState::kReserved;
   handle->owner = next.owner;
   handle->claim = std::max(next.claim, handle->claim + 1);

@@ -352,9 +352,9 @@ class Namers {
     std::string story;
     for (const core::NameOperation& one : history) {
       static constexpr const char* kActs[] = {"claims", "releases", "looks"};
-      story +=
-          fmt::format("{}-{}: {} {}: {}, {}\n", one.called_at, one.answered_at, one.user.value(),
-                      kActs[static_cast<int>(one.act)], one.changed, one.owner.value());
+      story += fmt::format("{}-{}: {} {}: {}, owner {}, heir {}\n", one.called_at, one.answered_at,
+                           one.user.value(), kActs[static_cast<int>(one.act)], one.changed,
+                           one.owner.value(), one.heir.value());
     }
     return story;
   }

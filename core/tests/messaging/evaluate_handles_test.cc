@@ -254,6 +254,24 @@ TEST_F(EvaluateHandlesTest, ATransferredNameIsHeldBackForItsHeir) {
   EXPECT_TRUE(Reserve(0, alice_).changed);
 }
 
+// As when the partition has moved: the release comes before the Confirm of what was released. The
+// heir's turn passed to the giver, who could take the name again (takeover worlds, seed 495).
+TEST_F(EvaluateHandlesTest, ALateConfirmTakesNoGiftBack) {
+  const Claim claim = Reserve(0, alice_).number;
+  HandleNews release = Says(HandleTelling::kFree, alice_, claim);
+  release.released = true;
+  release.heir = bob_;
+  Tell(Partition(), release);
+  const Claim bobs = Reserve(0, bob_).number;
+  Tell(Partition(), Says(HandleTelling::kConfirm, alice_, claim));
+  Tell(Partition(), Says(HandleTelling::kFree, bob_, bobs));  // asked before he took it
+  ASSERT_EQ(Row()->owner, alice_);
+  EXPECT_EQ(Reserve(0, alice_).status.code(), Code::kUnavailable) << "she is only asked";
+  world_.Settle();
+  EXPECT_EQ(Reserve(0, alice_).status.code(), Code::kTaken);
+  EXPECT_TRUE(Reserve(0, bob_).status.ok());
+}
+
 TEST_F(EvaluateHandlesTest, ANameMovesWithItsPartition) {
   Take(0, alice_, Reserve(0, alice_).number);
   world_.Settle();
