@@ -173,9 +173,8 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
     }
     if (before->state == HandleState::kHeld && is_held_back) {
       return Refused(Status::Taken(
-          before->owner,
-          fmt::format("this name was released by {} and is held back for {} more s",
-                      before->owner.value(), (before->until_ms - now_ms()) / 1000 + 1)));
+          may, fmt::format("this name was released and is held back for {} for {} more s",
+                           may.value(), (before->until_ms - now_ms()) / 1000 + 1)));
     }
   }
   BearPartition(partition);

@@ -268,7 +268,9 @@ TEST_F(EvaluateHandlesTest, ALateConfirmTakesNoGiftBack) {
   ASSERT_EQ(Row()->owner, alice_);
   EXPECT_EQ(Reserve(0, alice_).status.code(), Code::kUnavailable) << "she is only asked";
   world_.Settle();
-  EXPECT_EQ(Reserve(0, alice_).status.code(), Code::kTaken);
+  const Status taken = Reserve(0, alice_).status;
+  EXPECT_EQ(taken.code(), Code::kTaken);
+  EXPECT_EQ(Uin(taken.detail()), bob_) << "not who was asked last (seed 5592)";
   EXPECT_TRUE(Reserve(0, bob_).status.ok());
 }
 
