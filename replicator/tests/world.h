@@ -140,6 +140,7 @@ class World {
   bool GivesOutTail(size_t region) const { return nodes_[region].closer != nullptr; }
   // A message that only a dead region acknowledged, beyond the cut, and that is not given out.
   bool IsInTail(core::MessageId message) const;
+  const Witness& witness() const { return witness_; }
 
   // ---- what is there
   size_t regions() const { return nodes_.size(); }
