@@ -153,7 +153,8 @@ Residence DraftedView::ResidenceOf(Uin uin) {
   const Owner* const cached = owners_.Find(uin);
   if (cached != nullptr && cached->residence.has_value()) return *cached->residence;
   const ShardId shard = ShardOf(uin, options_.shards);
-  const std::optional<std::string> bytes = FindLive(AccountKey(shard, uin));
+  const std::string key = AccountKey(shard, uin);
+  const std::optional<std::string> bytes = FindLive(key);
   std::optional<AccountInfo> account = bytes.has_value() ? DecodeAccount(*bytes) : std::nullopt;
   const PlantedTakeoverBug bug = options_.messaging.takeover_bug;
   if (!account.has_value()) {
@@ -169,10 +170,16 @@ Residence DraftedView::ResidenceOf(Uin uin) {
                             account->kind,
                             account->owner,
                             inherited};
-  if (account->home == options_.self && account->adopted && shard == options_.shard) {
-    owners_[uin].residence = residence;
-  }
+  const bool is_served =
+      account->home == options_.self && account->adopted && shard == options_.shard;
+  // A draft may hide the row of a later home, which stays when it is applied.
+  if (is_served && !drafted_.contains(HashedKey(key))) owners_[uin].residence = residence;
   return residence;
+}
+
+void DraftedView::Moved(Uin user) {
+  moved_.push_back(user);
+  if (Owner* const cached = owners_.Find(user); cached != nullptr) cached->residence.reset();
 }
 
 void DraftedView::Forget(Uin owner) {

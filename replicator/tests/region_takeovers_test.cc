@@ -123,6 +123,28 @@ TEST_F(RegionTakeoversTest, ARegionThatWasDeclaredDeadStopsForGood) {
   EXPECT_EQ(InboxOf(1, alice), 0u) << "beyond the cut";
 }
 
+// It went on by the home that it remembered, over the later home's rows: its versions went back,
+// and what it acknowledged was passed over in its tail, without a conflict (seed 6722).
+TEST_F(RegionTakeoversTest, TheDeadServesNobodyWhoseLaterHomeItHasReplayed) {
+  const Uin alice = world_.MustCreate(0, AccountKind::kUser, "alice");
+  ASSERT_TRUE(Send(0, alice, 1, alice).status.ok());
+  ASSERT_TRUE(world_.RunToRest(seconds(30)));
+  for (const size_t other : {1, 2}) world_.SetCut(0, other, true);
+  failovers_.SetCut(0, true);
+  TakeOver({0}, 1);
+  world_.RunFor(seconds(2));
+  ASSERT_TRUE(world_.Must(1, core::MoveHome{alice, world_.incarnation(2)}).status.ok());
+  const auto home = [&] { return core::FindHome(world_.rows(0), world_.shards(), alice).home; };
+  ASSERT_EQ(home(), world_.incarnation(0)) << "the heir moved her";
+  world_.SetCut(0, 2, false);  // the heir's stream would tell it that it is dead
+  ASSERT_TRUE(world_.RunUntil([&] { return home() == world_.incarnation(2); }, seconds(30)));
+  std::optional<core::Code> answer;
+  world_.Try(0, core::PutRecord{alice, "notes", "one", "1"},
+             [&](const core::CommandResult& result) { answer = result.status.code(); });
+  ASSERT_TRUE(world_.RunUntil([&] { return answer.has_value(); }, seconds(30)));
+  EXPECT_EQ(answer, core::Code::kMoved);
+}
+
 TEST_F(RegionTakeoversTest, AnAbortLetsEverybodyFollowAgain) {
   const Uin alice = world_.MustCreate(0, AccountKind::kUser, "alice");
   failovers_.SetCut(2, true);
