@@ -186,8 +186,9 @@ Evaluator::Sweep Evaluator::TrimInboxes(Uin after) {
       if (items == kItemsPerSweep) return {after, true};  // this one may have more
     }
     // Also of a group that has moved away meanwhile: should it come back, all is looked at anew.
-    if (impl_->group_trim.has_value() && impl_->group_trim->group == owner)
+    if (impl_->group_trim.has_value() && impl_->group_trim->group == owner) {
       impl_->group_trim.reset();
+    }
     after = owner;
   }
   return {owners.size() < kOwnersPerSweep ? Uin() : after, more};
