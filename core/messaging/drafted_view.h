@@ -114,8 +114,8 @@ class DraftedView {
   // All that is cached of an owner is read from the store when it is needed again. REQUIRES: what
   // was drafted of it, but for its account, is applied.
   void Forget(Uin owner);
-  // An applied entry changed the home of a user, of whatever shard. Also of one that is served here,
-  // if this region was declared dead and does not know it yet.
+  // An applied entry changed the home of a user, of whatever shard. Also of one that is served
+  // here, if this region was declared dead and does not know it yet.
   void Moved(Uin user);
   // An account row of this shard was drafted.
   void AccountDrafted(Uin uin);
