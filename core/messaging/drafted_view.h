@@ -7,7 +7,8 @@
 //  (2) a cached value equals what the store will hold once all that is drafted is applied; so it
 //      is dropped only when every entry that it was touched for is applied
 //  (3) only what this shard alone changes is cached: accounts served here, their counters, and
-//      groups served here; but for where group members live, which follows Moved()
+//      groups served here; but for where group members live, which follows Moved(). So does the
+//      home of an account served here: in a dead region a later home's row may replace it
 //
 // Part of the evaluator. Not thread safe.
 #pragma once

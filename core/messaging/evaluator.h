@@ -72,7 +72,7 @@ class Evaluator {
   // an entry is open.
   struct Sweep {
     Uin through;        // all users up to here are done; Uin(): those of the whole shard
-    bool more = false;  // it ended because enough was removed for one entry
+    bool more = false;  // it ended because enough was removed, or read, for one entry
   };
   Sweep TrimInboxes(Uin after);
   // Owners' homes are asked about the reservations of this shard whose lease is over, and who has

@@ -57,11 +57,12 @@ struct Handle {
   std::string spelled;   // as it was claimed
   int64_t since_ms = 0;  // of the state
   int64_t until_ms = 0;  // held
-  Uin heir = {};         // held: for whom; 0: for who had it
+  Uin heir = {};         // held, or reserved by a question: for whom; 0: for `owner`
   uint32_t asks = 0;     // reserved: how often the owner's home was asked
   int64_t asked_at_ms = 0;
   uint32_t takeover = 0;  // owned: of its owner's epoch when the owner's home said so last
-  // Reserved, after a takeover only: whose turn it is if its owner turns out to be none.
+  // Reserved, after a takeover or a Confirm that came late: whose turn it is if its owner turns out
+  // to be none.
   std::vector<HandleClaim> others = {};
   bool operator==(const Handle&) const = default;
 };

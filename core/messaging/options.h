@@ -80,7 +80,8 @@ struct HandleOptions {
 struct MessagingOptions {
   // An inbox item is kept at least so long, whoever has it.
   std::chrono::milliseconds inbox_retention = std::chrono::hours(7 * 24);
-  // A group's message is kept so long, and at least for device_gone_after.
+  // A group's message is kept so long, at least for device_gone_after, and while a device that is
+  // not gone may lack it.
   std::chrono::milliseconds group_retention = std::chrono::hours(90 * 24);
   // Unseen for so long, a device holds nothing any more; a user without a device keeps items so
   // long.

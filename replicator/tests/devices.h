@@ -124,7 +124,7 @@ class Devices {
   }
 
   // Without what it had got from a region that died with it, and whose sender got no answer and
-  // sent it again: it has that under both ids (docs/return.md, "Not yet").
+  // sent it again: it has that under both ids (docs/return.md, "What a device had already").
   static std::vector<core::SyncMessage> WithoutRetried(std::vector<core::SyncMessage> received,
                                                        const std::set<core::MessageId>& in_inbox) {
     std::set<std::string> kept;
