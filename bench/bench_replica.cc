@@ -7,9 +7,9 @@
 #include <atomic>
 #include <cstdio>
 
-#include "core/files.h"
-#include "quorum_queue/identity.h"
-#include "quorum_queue/replica_server.h"
+#include "core/io/files.h"
+#include "quorum_queue/server/identity.h"
+#include "quorum_queue/server/replica_server.h"
 
 namespace homeport::bench {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "bench/child_process.h"
 #include "core/status.h"
-#include "quorum_queue/grants.h"
-#include "quorum_queue/queue_endpoint.h"
+#include "quorum_queue/client/queue_endpoint.h"
+#include "quorum_queue/protocol/grants.h"
 
 namespace homeport::bench {
 

@@ -13,7 +13,7 @@
 #include <cstring>
 #include <sstream>
 
-#include "core/files.h"
+#include "core/io/files.h"
 
 extern char** environ;
 

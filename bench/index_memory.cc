@@ -11,10 +11,10 @@
 #include <random>
 #include <vector>
 
-#include "quorum_queue/entry_index.h"
-#include "quorum_queue/log_record.h"
-#include "quorum_queue/record_offsets.h"
-#include "quorum_queue/segment_format.h"
+#include "quorum_queue/replica/entry_index.h"
+#include "quorum_queue/replica/log_record.h"
+#include "quorum_queue/storage/record_offsets.h"
+#include "quorum_queue/storage/segment_format.h"
 
 namespace homeport::bench {
 namespace {

@@ -15,10 +15,10 @@
 
 #include "bench/bench_replica.h"
 #include "bench/message_traffic.h"
-#include "core/clock.h"
-#include "quorum_queue/local_grant_store.h"
-#include "quorum_queue/queue_keeper.h"
-#include "quorum_queue/queue_writer.h"
+#include "core/io/clock.h"
+#include "quorum_queue/client/local_grant_store.h"
+#include "quorum_queue/client/queue_writer.h"
+#include "quorum_queue/keeper/queue_keeper.h"
 
 namespace homeport::bench {
 namespace {

@@ -8,7 +8,7 @@
 #include <random>
 #include <set>
 
-#include "core/files.h"
+#include "core/io/files.h"
 
 namespace homeport::bench {
 

@@ -10,9 +10,9 @@
 #include <thread>
 #include <vector>
 
-#include "core/config.h"
+#include "core/config/config.h"
 #include "core/status.h"
-#include "router/client.h"
+#include "router/client/client.h"
 
 namespace homeport::bench {
 

@@ -9,8 +9,8 @@
 #include <random>
 #include <vector>
 
-#include "core/files.h"
-#include "router/client.h"
+#include "core/io/files.h"
+#include "router/client/client.h"
 
 namespace homeport::bench {
 namespace {

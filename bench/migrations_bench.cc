@@ -7,8 +7,8 @@
 #include <memory>
 #include <vector>
 
-#include "core/files.h"
-#include "router/client.h"
+#include "core/io/files.h"
+#include "router/client/client.h"
 
 namespace homeport::bench {
 namespace {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "bench/message_traffic.h"
-#include "core/config.h"
+#include "core/config/config.h"
 #include "core/status.h"
 
 namespace homeport::bench {

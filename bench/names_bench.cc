@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "core/clock.h"
-#include "core/files.h"
-#include "core/messaging/handles.h"
-#include "router/id_source.h"
+#include "core/io/clock.h"
+#include "core/io/files.h"
+#include "core/messaging/model/handles.h"
+#include "router/wire/id_source.h"
 
 namespace homeport::bench {
 namespace {

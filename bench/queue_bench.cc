@@ -10,10 +10,10 @@
 
 #include "bench/bench_replica.h"
 #include "bench/tail_reader.h"
-#include "core/clock.h"
-#include "quorum_queue/local_grant_store.h"
-#include "quorum_queue/queue_endpoint.h"
-#include "quorum_queue/writer.h"
+#include "core/io/clock.h"
+#include "quorum_queue/client/local_grant_store.h"
+#include "quorum_queue/client/queue_endpoint.h"
+#include "quorum_queue/stream/writer.h"
 
 namespace homeport::bench {
 namespace {

@@ -14,9 +14,9 @@
 #include <nlohmann/json.hpp>
 
 #include "bench/child_process.h"
-#include "core/clock.h"
-#include "core/files.h"
-#include "core/socket.h"
+#include "core/io/clock.h"
+#include "core/io/files.h"
+#include "core/net/socket.h"
 
 namespace homeport::bench {
 namespace {

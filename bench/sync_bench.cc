@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "bench/message_traffic.h"
-#include "core/files.h"
-#include "router/client.h"
+#include "core/io/files.h"
+#include "router/client/client.h"
 
 namespace homeport::bench {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/config.h"
+#include "core/config/config.h"
 #include "core/status.h"
 
 namespace homeport::bench {

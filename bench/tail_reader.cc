@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/clock.h"
-#include "core/files.h"
+#include "core/io/clock.h"
+#include "core/io/files.h"
 
 namespace homeport::bench {
 

@@ -7,10 +7,10 @@
 #include <thread>
 #include <vector>
 
-#include "core/socket.h"
+#include "core/net/socket.h"
 #include "core/status.h"
-#include "quorum_queue/queue_endpoint.h"
-#include "quorum_queue/reader.h"
+#include "quorum_queue/client/queue_endpoint.h"
+#include "quorum_queue/stream/reader.h"
 
 namespace homeport::bench {
 

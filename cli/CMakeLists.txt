@@ -1,13 +1,13 @@
 # homeport_cli: all but the two mains; pure parts first.
 homeport_library(cli_parts
-  irc.cc output.cc
+  messaging/irc.cc common/output.cc
   LINK homeport_core nlohmann_json::nlohmann_json fmt::fmt PkgConfig::XXHASH)
 homeport_library(cli
-  accounts.cc bench.cc bench_cluster.cc bench_names.cc chat.cc cluster.cc command_line.cc contact.cc coordination.cc record.cc demo.cc device.cc group.cc history.cc http_get.cc ids.cc import_irc.cc journal.cc local_cluster.cc
-  make_cluster.cc make_region.cc messages.cc migrate.cc migrator.cc moving.cc names.cc progress.cc queue.cc
-  queue_entries.cc queue_group.cc queue_report.cc queue_status.cc queue_verify.cc region.cc region_add.cc region_orders.cc send.cc status.cc supervisor.cc supervisor_growth.cc sync.cc up.cc up_state.cc user.cc dead_region.cc failover.cc failover_facts.cc failover_plan.cc
-  rejoin.cc refill.cc drained_list.cc homecoming.cc who_moves.cc region_kill.cc region_ready.cc conflicts.cc
-  verify.cc
+  common/accounts.cc bench/bench.cc bench/bench_cluster.cc bench/bench_names.cc messaging/chat.cc common/cluster.cc common/command_line.cc messaging/contact.cc admin/coordination.cc messaging/record.cc demo.cc messaging/device.cc messaging/group.cc admin/history.cc common/http_get.cc messaging/ids.cc messaging/import_irc.cc common/journal.cc local/local_cluster.cc
+  local/make_cluster.cc local/make_region.cc common/messages.cc migrate/migrate.cc migrate/migrator.cc migrate/moving.cc messaging/names.cc common/progress.cc queue/queue.cc
+  queue/queue_entries.cc queue/queue_group.cc queue/queue_report.cc queue/queue_status.cc queue/queue_verify.cc admin/region.cc local/region_add.cc common/region_orders.cc messaging/send.cc admin/status.cc local/supervisor.cc local/supervisor_growth.cc messaging/sync.cc local/up.cc local/up_state.cc messaging/user.cc failover/dead_region.cc failover/failover.cc failover/failover_facts.cc failover/failover_plan.cc
+  failover/rejoin.cc migrate/refill.cc migrate/drained_list.cc migrate/homecoming.cc common/who_moves.cc local/region_kill.cc local/region_ready.cc failover/conflicts.cc
+  admin/verify.cc
   LINK homeport_cli_parts homeport_bench homeport_client homeport_region_host
        homeport_queue_server homeport_coordination_os homeport_messaging CLI11::CLI11
        PkgConfig::HTTPLIB)

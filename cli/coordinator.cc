@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 #include <prometheus/registry.h>
 
-#include "coordination/coordination_server.h"
-#include "coordination/open.h"
-#include "core/files.h"
-#include "core/http.h"
-#include "core/log.h"
+#include "coordination/backends/coordination_server.h"
+#include "coordination/backends/open.h"
+#include "core/io/files.h"
+#include "core/io/log.h"
+#include "core/os/http.h"
 
 namespace homeport::cli {
 

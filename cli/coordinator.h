@@ -3,8 +3,8 @@
 
 #include <atomic>
 
-#include "core/config.h"
-#include "core/socket.h"
+#include "core/config/config.h"
+#include "core/net/socket.h"
 #include "core/status.h"
 
 namespace homeport::cli {

@@ -8,11 +8,11 @@
 #include <map>
 #include <thread>
 
-#include "cli/local_cluster.h"
-#include "cli/up_state.h"
-#include "cli/verbs.h"
-#include "cli/verify.h"
-#include "core/files.h"
+#include "cli/admin/verify.h"
+#include "cli/common/verbs.h"
+#include "cli/local/local_cluster.h"
+#include "cli/local/up_state.h"
+#include "core/io/files.h"
 
 namespace homeport::cli {
 namespace {

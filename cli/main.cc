@@ -5,8 +5,8 @@
 #include <exception>
 #include <map>
 
-#include "cli/verbs.h"
-#include "core/log.h"
+#include "cli/common/verbs.h"
+#include "core/io/log.h"
 #include "core/version.h"
 
 namespace homeport::cli {

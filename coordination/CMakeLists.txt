@@ -1,12 +1,12 @@
 # homeport_coordination: messages, codec, the machines, pure. homeport_coordination_os: our own server, and
 # clients of it and of etcd.
 homeport_library(coordination
-  messages.cc codec.cc store_machine.cc memory_coordination.cc settler.cc mirror.cc lease_keeper.cc etcd_json.cc
-  record_change.cc registry.cc region_lease.cc takeover_registry.cc takeover_clerk.cc auto_failover.cc
-  SCHEMAS coordination.capnp
+  protocol/messages.cc protocol/codec.cc store/store_machine.cc store/memory_coordination.cc protocol/settler.cc protocol/mirror.cc protocol/lease_keeper.cc backends/etcd_json.cc
+  protocol/record_change.cc registry/registry.cc registry/region_lease.cc registry/takeover_registry.cc registry/takeover_clerk.cc registry/auto_failover.cc
+  SCHEMAS protocol/coordination.capnp
   LINK homeport_messaging nlohmann_json::nlohmann_json)
 homeport_library(coordination_os
-  coordination_server.cc embedded_client.cc etcd_client.cc http_transfers.cc open.cc
+  backends/coordination_server.cc backends/embedded_client.cc backends/etcd_client.cc backends/http_transfers.cc backends/open.cc
   LINK homeport_coordination homeport_os PkgConfig::CURL)
 homeport_program(coordination_test_server tests/test_server.cc LINK homeport_coordination_os)
 homeport_test(coordination_test

@@ -1,12 +1,12 @@
 # homeport_quorum_queue: the protocol machines, pure. homeport_queue_server: disk and sockets around them.
 set(machines
-  messages.cc entry_index.cc run_block.cc wire_parts.cc codec.cc codec_encode.cc log_record.cc
-  replica.cc replica_log.cc replica_recovering.cc replica_replay.cc replica_stream.cc replica_answers.cc replica_feeds.cc
-  batch_log.cc group_choice.cc grant_record.cc retire.cc replica_progress.cc writer_takeover.cc writer.cc reader.cc
-  held_runs.cc loss_watch.cc mend_plan.cc mend_findings.cc mender.cc restorer.cc disk_life.cc admitter.cc
-  regrouper.cc)
+  protocol/messages.cc replica/entry_index.cc replica/run_block.cc protocol/wire_parts.cc protocol/codec.cc protocol/codec_encode.cc replica/log_record.cc
+  replica/replica.cc replica/replica_log.cc replica/replica_recovering.cc replica/replica_replay.cc replica/replica_stream.cc replica/replica_answers.cc replica/replica_feeds.cc
+  stream/batch_log.cc stream/group_choice.cc stream/grant_record.cc repair/retire.cc stream/replica_progress.cc stream/writer_takeover.cc stream/writer.cc stream/reader.cc
+  repair/held_runs.cc repair/loss_watch.cc repair/mend_plan.cc repair/mend_findings.cc repair/mender.cc repair/restorer.cc repair/disk_life.cc repair/admitter.cc
+  repair/regrouper.cc)
 homeport_library(quorum_queue ${machines}
-  SCHEMAS queue.capnp
+  SCHEMAS protocol/queue.capnp
   LINK homeport_core PkgConfig::XXHASH)
 # The same with bugs that can be switched on (planted.h): for the simulator and homeportd-planted, never for a product.
 homeport_library(quorum_queue_planted ${machines}
@@ -14,24 +14,24 @@ homeport_library(quorum_queue_planted ${machines}
 target_compile_definitions(homeport_quorum_queue_planted PRIVATE HOMEPORT_PLANTED_BUGS)
 set_target_properties(homeport_quorum_queue_planted PROPERTIES EXCLUDE_FROM_ALL TRUE)
 homeport_library(queue_server
-  local_grant_store.cc life_store.cc identity.cc segment_format.cc record_offsets.cc segment_recovery.cc segment_log.cc
-  segment_pool.cc page_writer.cc segment_scrubber.cc log_verify.cc replica_server.cc
-  replica_metrics.cc queue_endpoint.cc queue_writer.cc queue_reader.cc queue_keeper.cc
-  keeper_metrics.cc
+  client/local_grant_store.cc keeper/life_store.cc server/identity.cc storage/segment_format.cc storage/record_offsets.cc storage/segment_recovery.cc storage/segment_log.cc
+  storage/segment_pool.cc storage/page_writer.cc storage/segment_scrubber.cc server/log_verify.cc server/replica_server.cc
+  server/replica_metrics.cc client/queue_endpoint.cc client/queue_writer.cc client/queue_reader.cc keeper/queue_keeper.cc
+  keeper/keeper_metrics.cc
   LINK homeport_quorum_queue homeport_io prometheus-cpp::core)
 homeport_test(quorum_queue_test
-  tests/entry_index_test.cc tests/replica_test.cc tests/replica_feeds_test.cc
-  tests/replica_replay_test.cc tests/replica_lost_test.cc
-  tests/group_choice_test.cc tests/retire_test.cc tests/replica_progress_test.cc
-  tests/writer_takeover_test.cc tests/writer_test.cc tests/writer_groups_test.cc tests/reader_test.cc
-  tests/codec_test.cc tests/log_record_test.cc tests/holdings_test.cc
-  tests/held_runs_test.cc tests/mend_plan_test.cc tests/mender_test.cc tests/mended_copy_test.cc
-  tests/replica_restore_test.cc tests/restorer_test.cc tests/admitter_test.cc tests/regrouper_test.cc
+  tests/replica/entry_index_test.cc tests/replica/replica_test.cc tests/replica/replica_feeds_test.cc
+  tests/replica/replica_replay_test.cc tests/replica/replica_lost_test.cc
+  tests/stream/group_choice_test.cc tests/repair/retire_test.cc tests/stream/replica_progress_test.cc
+  tests/stream/writer_takeover_test.cc tests/stream/writer_test.cc tests/stream/writer_groups_test.cc tests/stream/reader_test.cc
+  tests/protocol/codec_test.cc tests/replica/log_record_test.cc tests/replica/holdings_test.cc
+  tests/repair/held_runs_test.cc tests/repair/mend_plan_test.cc tests/repair/mender_test.cc tests/replica/mended_copy_test.cc
+  tests/replica/replica_restore_test.cc tests/repair/restorer_test.cc tests/repair/admitter_test.cc tests/repair/regrouper_test.cc
   LINK homeport_quorum_queue)
 homeport_test(queue_server_test
-  tests/segment_log_test.cc tests/log_damage_test.cc tests/log_verify_test.cc
-  tests/grants_test.cc tests/life_store_test.cc
-  tests/replica_server_test.cc tests/queue_drivers_test.cc tests/replace_disk_test.cc tests/keeper_metrics_test.cc
+  tests/storage/segment_log_test.cc tests/storage/log_damage_test.cc tests/server/log_verify_test.cc
+  tests/client/grants_test.cc tests/keeper/life_store_test.cc
+  tests/server/replica_server_test.cc tests/client/queue_drivers_test.cc tests/keeper/replace_disk_test.cc tests/keeper/keeper_metrics_test.cc
   LINK homeport_queue_server)
 homeport_program(append_and_read example/append_and_read.cc LINK homeport_queue_server)
 homeport_program(line_queue example/line_queue.cc LINK homeport_queue_server)

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "core/format.h"
-#include "core/messaging/keys.h"
-#include "core/messaging/rows.h"
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/rows.h"
 
 namespace homeport::replicator {
 namespace {

@@ -11,8 +11,8 @@
 #include <optional>
 #include <string_view>
 
-#include "core/messaging/entry.h"
-#include "core/store.h"
+#include "core/messaging/entries/entry.h"
+#include "core/store/store.h"
 #include "core/time.h"
 #include "replicator/outbox.h"
 

@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "quorum_queue/reader.h"
+#include "quorum_queue/stream/reader.h"
 #include "replicator/outbox.h"
 #include "replicator/run_queue.h"
 

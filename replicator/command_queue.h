@@ -17,7 +17,7 @@
 #include <optional>
 #include <string>
 
-#include "core/messaging/evaluator.h"
+#include "core/messaging/evaluate/evaluator.h"
 #include "replicator/outbox.h"
 
 namespace homeport::replicator {

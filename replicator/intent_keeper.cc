@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "core/check.h"
-#include "core/messaging/entry_bytes.h"
-#include "core/messaging/intents.h"
-#include "core/messaging/keys.h"
-#include "core/messaging/rows.h"
+#include "core/messaging/entries/entry_bytes.h"
+#include "core/messaging/entries/intents.h"
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/rows.h"
 
 namespace homeport::replicator {
 

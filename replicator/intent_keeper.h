@@ -25,8 +25,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/messaging/evaluator.h"
-#include "core/store.h"
+#include "core/messaging/evaluate/evaluator.h"
+#include "core/store/store.h"
 #include "replicator/background_reader.h"
 
 namespace homeport::replicator {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "replicator/region.h"
-#include "replicator/trimmer.h"
+#include "replicator/trim/trimmer.h"
 
 namespace homeport::replicator {
 

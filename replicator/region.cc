@@ -8,7 +8,7 @@
 
 #include "core/check.h"
 #include "core/format.h"
-#include "core/messaging/pending_places.h"
+#include "core/messaging/entries/pending_places.h"
 #include "replicator/command_batcher.h"
 #include "replicator/outbox.h"
 #include "replicator/replayer.h"

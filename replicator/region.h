@@ -27,20 +27,20 @@
 #include <variant>
 #include <vector>
 
-#include "core/config.h"
-#include "core/messaging/commands.h"
-#include "core/messaging/entry.h"
-#include "core/messaging/evaluator.h"
-#include "core/store.h"
+#include "core/config/config.h"
+#include "core/messaging/entries/entry.h"
+#include "core/messaging/evaluate/evaluator.h"
+#include "core/messaging/model/commands.h"
+#include "core/store/store.h"
 #include "core/time.h"
-#include "quorum_queue/grants.h"
-#include "quorum_queue/messages.h"
-#include "quorum_queue/reader.h"
-#include "quorum_queue/writer.h"
+#include "quorum_queue/protocol/grants.h"
+#include "quorum_queue/protocol/messages.h"
+#include "quorum_queue/stream/reader.h"
+#include "quorum_queue/stream/writer.h"
 #include "replicator/region_replicas.h"
 #include "replicator/sweep.h"
 #include "replicator/takeover_events.h"
-#include "replicator/trimmer.h"
+#include "replicator/trim/trimmer.h"
 
 namespace homeport::replicator {
 

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "quorum_queue/grants.h"
-#include "quorum_queue/writer.h"
+#include "quorum_queue/protocol/grants.h"
+#include "quorum_queue/stream/writer.h"
 
 namespace homeport::replicator {
 

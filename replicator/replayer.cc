@@ -8,10 +8,10 @@
 
 #include "core/check.h"
 #include "core/format.h"
-#include "core/messaging/entry_bytes.h"
-#include "core/messaging/keys.h"
-#include "core/messaging/region_snapshot.h"
-#include "quorum_queue/codec.h"
+#include "core/messaging/entries/entry_bytes.h"
+#include "core/messaging/failover/region_snapshot.h"
+#include "core/messaging/model/keys.h"
+#include "quorum_queue/protocol/codec.h"
 
 namespace homeport::replicator {
 

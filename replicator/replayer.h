@@ -29,7 +29,7 @@
 #include <optional>
 #include <vector>
 
-#include "quorum_queue/reader.h"
+#include "quorum_queue/stream/reader.h"
 #include "replicator/applier.h"
 #include "replicator/outbox.h"
 #include "replicator/run_queue.h"

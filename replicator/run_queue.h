@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "core/check.h"
-#include "quorum_queue/messages.h"
+#include "quorum_queue/protocol/messages.h"
 
 namespace homeport::replicator {
 

@@ -6,12 +6,12 @@
 #include <variant>
 
 #include "core/check.h"
-#include "core/config.h"
+#include "core/config/config.h"
 #include "core/format.h"
-#include "core/messaging/entry_bytes.h"
-#include "core/messaging/keys.h"
-#include "core/messaging/rows.h"
-#include "core/messaging/tail_entry.h"
+#include "core/messaging/entries/entry_bytes.h"
+#include "core/messaging/failover/tail_entry.h"
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/rows.h"
 
 namespace homeport::replicator {
 

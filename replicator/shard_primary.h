@@ -33,9 +33,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/messaging/evaluator.h"
-#include "quorum_queue/reader.h"
-#include "quorum_queue/writer.h"
+#include "core/messaging/evaluate/evaluator.h"
+#include "quorum_queue/stream/reader.h"
+#include "quorum_queue/stream/writer.h"
 #include "replicator/applier.h"
 #include "replicator/command_queue.h"
 #include "replicator/intent_keeper.h"

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "core/messaging/evaluator.h"
+#include "core/messaging/evaluate/evaluator.h"
 #include "core/time.h"
 
 namespace homeport::replicator {

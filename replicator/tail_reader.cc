@@ -6,7 +6,7 @@
 
 #include "core/check.h"
 #include "core/format.h"
-#include "core/messaging/entry_bytes.h"
+#include "core/messaging/entries/entry_bytes.h"
 
 namespace homeport::replicator {
 namespace {

@@ -20,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/messaging/gap_members.h"
+#include "core/messaging/failover/gap_members.h"
 #include "replicator/background_reader.h"
 
 namespace homeport::replicator {

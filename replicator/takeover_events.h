@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "core/ids.h"
-#include "core/messaging/takeover_attempt.h"
+#include "core/messaging/failover/takeover_attempt.h"
 #include "core/time.h"
-#include "quorum_queue/messages.h"
+#include "quorum_queue/protocol/messages.h"
 
 namespace homeport::replicator {
 

@@ -7,7 +7,7 @@
 
 #include "core/check.h"
 #include "core/format.h"
-#include "core/messaging/keys.h"
+#include "core/messaging/model/keys.h"
 
 namespace homeport::replicator {
 

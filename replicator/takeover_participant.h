@@ -25,9 +25,9 @@
 #include <optional>
 #include <vector>
 
-#include "core/messaging/options.h"
-#include "core/messaging/takeover_attempt.h"
-#include "core/store.h"
+#include "core/config/options.h"
+#include "core/messaging/failover/takeover_attempt.h"
+#include "core/store/store.h"
 #include "core/time.h"
 #include "replicator/outbox.h"
 #include "replicator/replayer.h"

@@ -1,8 +1,8 @@
-#include "cli/drained_list.h"
+#include "cli/migrate/drained_list.h"
 
 #include <gtest/gtest.h>
 
-#include "core/files.h"
+#include "core/io/files.h"
 #include "quorum_queue/tests/temp_dir.h"
 
 namespace homeport::cli {

@@ -1,4 +1,4 @@
-#include "cli/failover_plan.h"
+#include "cli/failover/failover_plan.h"
 
 #include <gtest/gtest.h>
 

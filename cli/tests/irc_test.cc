@@ -1,4 +1,4 @@
-#include "cli/irc.h"
+#include "cli/messaging/irc.h"
 
 #include <gtest/gtest.h>
 

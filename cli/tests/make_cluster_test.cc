@@ -1,4 +1,4 @@
-#include "cli/make_cluster.h"
+#include "cli/local/make_cluster.h"
 
 #include <gtest/gtest.h>
 #include <stdlib.h>
@@ -8,12 +8,12 @@
 #include <set>
 #include <string>
 
-#include "cli/cluster.h"
-#include "coordination/coordination_server.h"
-#include "core/config.h"
-#include "core/files.h"
-#include "quorum_queue/identity.h"
-#include "quorum_queue/local_grant_store.h"
+#include "cli/common/cluster.h"
+#include "coordination/backends/coordination_server.h"
+#include "core/config/config.h"
+#include "core/io/files.h"
+#include "quorum_queue/client/local_grant_store.h"
+#include "quorum_queue/server/identity.h"
 
 namespace homeport::cli {
 namespace {

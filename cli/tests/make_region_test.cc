@@ -1,4 +1,4 @@
-#include "cli/make_region.h"
+#include "cli/local/make_region.h"
 
 #include <gtest/gtest.h>
 #include <stdlib.h>
@@ -6,12 +6,12 @@
 #include <filesystem>
 #include <string>
 
-#include "cli/make_cluster.h"
-#include "core/config.h"
-#include "core/files.h"
-#include "quorum_queue/identity.h"
-#include "quorum_queue/local_grant_store.h"
-#include "router/bootstrap.h"
+#include "cli/local/make_cluster.h"
+#include "core/config/config.h"
+#include "core/io/files.h"
+#include "daemon/bootstrap/bootstrap.h"
+#include "quorum_queue/client/local_grant_store.h"
+#include "quorum_queue/server/identity.h"
 
 namespace homeport::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "cli/migrator.h"
+#include "cli/migrate/migrator.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "cli/moving.h"
+#include "cli/migrate/moving.h"
 
 #include <gtest/gtest.h>
 

@@ -9,11 +9,11 @@
 #include <thread>
 #include <vector>
 
-#include "cli/make_cluster.h"
-#include "cli/queue.h"
-#include "quorum_queue/codec.h"
-#include "quorum_queue/grants.h"
-#include "quorum_queue/replica_server.h"
+#include "cli/local/make_cluster.h"
+#include "cli/queue/queue.h"
+#include "quorum_queue/protocol/codec.h"
+#include "quorum_queue/protocol/grants.h"
+#include "quorum_queue/server/replica_server.h"
 #include "quorum_queue/tests/temp_dir.h"
 
 namespace homeport::cli {

@@ -1,8 +1,8 @@
-#include "cli/queue.h"
+#include "cli/queue/queue.h"
 
 #include <gtest/gtest.h>
 
-#include "cli/queue_report.h"
+#include "cli/queue/queue_report.h"
 
 namespace homeport::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "cli/who_moves.h"
+#include "cli/common/who_moves.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "coordination/coordination_store.h"
+#include "coordination/protocol/coordination_store.h"
 
 namespace homeport::coordination {
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <utility>
 
-#include "coordination/mirror.h"
-#include "coordination/settler.h"
+#include "coordination/protocol/mirror.h"
+#include "coordination/protocol/settler.h"
 #include "coordination/tests/backend.h"
 
 namespace homeport::coordination {

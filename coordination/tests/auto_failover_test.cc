@@ -1,4 +1,4 @@
-#include "coordination/auto_failover.h"
+#include "coordination/registry/auto_failover.h"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "coordination/coordination_store.h"
+#include "coordination/protocol/coordination_store.h"
 #include "core/time.h"
 
 namespace homeport::coordination {

@@ -1,4 +1,4 @@
-#include "coordination/codec.h"
+#include "coordination/protocol/codec.h"
 
 #include <gtest/gtest.h>
 

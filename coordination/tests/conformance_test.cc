@@ -1,7 +1,7 @@
 // What every coordination store promises, asked of each of them.
 #include <gtest/gtest.h>
 
-#include "coordination/lease_keeper.h"
+#include "coordination/protocol/lease_keeper.h"
 #include "coordination/tests/asker.h"
 
 namespace homeport::coordination {

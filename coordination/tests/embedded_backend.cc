@@ -2,8 +2,8 @@
 
 #include <optional>
 
-#include "coordination/coordination_server.h"
-#include "coordination/embedded_client.h"
+#include "coordination/backends/coordination_server.h"
+#include "coordination/backends/embedded_client.h"
 #include "coordination/tests/child_process.h"
 #include "coordination/tests/real_backend.h"
 

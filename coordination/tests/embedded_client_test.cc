@@ -1,9 +1,9 @@
 // The client of our own store, at a server that does not do as ours does.
-#include "coordination/embedded_client.h"
+#include "coordination/backends/embedded_client.h"
 
 #include <gtest/gtest.h>
 
-#include "coordination/codec.h"
+#include "coordination/protocol/codec.h"
 
 namespace homeport::coordination {
 namespace {

@@ -5,7 +5,7 @@
 #include <array>
 #include <optional>
 
-#include "coordination/etcd_client.h"
+#include "coordination/backends/etcd_client.h"
 #include "coordination/tests/asker.h"
 #include "coordination/tests/child_process.h"
 #include "coordination/tests/real_backend.h"

@@ -1,15 +1,15 @@
 // The client of etcd, and its transfers, at servers that fail as a real one cannot be made to.
-#include "coordination/etcd_client.h"
+#include "coordination/backends/etcd_client.h"
 
 #include <gtest/gtest.h>
 
 #include <atomic>
 
-#include "coordination/http_transfers.h"
+#include "coordination/backends/http_transfers.h"
 #include "coordination/tests/fake_http.h"
-#include "core/clock.h"
-#include "core/socket.h"
-#include "core/wakeup.h"
+#include "core/io/clock.h"
+#include "core/io/wakeup.h"
+#include "core/net/socket.h"
 
 namespace homeport::coordination {
 namespace {

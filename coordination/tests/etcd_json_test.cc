@@ -1,5 +1,5 @@
 // Answers as a real etcd 3.4.23 gave them.
-#include "coordination/etcd_json.h"
+#include "coordination/backends/etcd_json.h"
 
 #include <gtest/gtest.h>
 

@@ -6,10 +6,10 @@
 #include <random>
 #include <set>
 
-#include "coordination/memory_coordination.h"
-#include "coordination/mirror.h"
-#include "coordination/region_lease.h"
-#include "coordination/settler.h"
+#include "coordination/protocol/mirror.h"
+#include "coordination/protocol/settler.h"
+#include "coordination/registry/region_lease.h"
+#include "coordination/store/memory_coordination.h"
 #include "coordination/tests/ask_at_once.h"
 
 namespace homeport::coordination {

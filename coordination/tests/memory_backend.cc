@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "coordination/memory_coordination.h"
+#include "coordination/store/memory_coordination.h"
 #include "coordination/tests/backend.h"
 
 namespace homeport::coordination {

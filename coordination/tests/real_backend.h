@@ -14,7 +14,7 @@
 
 #include "coordination/tests/backend.h"
 #include "core/check.h"
-#include "core/clock.h"
+#include "core/io/clock.h"
 
 namespace homeport::coordination {
 

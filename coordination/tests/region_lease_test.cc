@@ -1,9 +1,9 @@
-#include "coordination/region_lease.h"
+#include "coordination/registry/region_lease.h"
 
 #include <gtest/gtest.h>
 
-#include "coordination/memory_coordination.h"
-#include "coordination/takeover_registry.h"
+#include "coordination/registry/takeover_registry.h"
+#include "coordination/store/memory_coordination.h"
 #include "coordination/tests/ask_at_once.h"
 
 namespace homeport::coordination {

@@ -1,4 +1,4 @@
-#include "coordination/registry.h"
+#include "coordination/registry/registry.h"
 
 #include <gtest/gtest.h>
 
@@ -6,9 +6,9 @@
 #include <random>
 #include <set>
 
-#include "coordination/memory_coordination.h"
+#include "coordination/store/memory_coordination.h"
 #include "coordination/tests/ask_at_once.h"
-#include "core/messaging/options.h"
+#include "core/config/options.h"
 
 namespace homeport::coordination {
 namespace {

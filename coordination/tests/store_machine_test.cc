@@ -1,10 +1,10 @@
-#include "coordination/store_machine.h"
+#include "coordination/store/store_machine.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
-#include "core/memory_store.h"
+#include "core/store/memory_store.h"
 
 namespace homeport::coordination {
 namespace {

@@ -1,13 +1,13 @@
 // Whole takeovers in worlds where the network loses what it wants, regions and the store start
 // anew at any moment, and operators begin and abort.
-#include "coordination/takeover_clerk.h"
+#include "coordination/registry/takeover_clerk.h"
 
 #include <gtest/gtest.h>
 
 #include <random>
 
-#include "coordination/memory_coordination.h"
-#include "coordination/mirror.h"
+#include "coordination/protocol/mirror.h"
+#include "coordination/store/memory_coordination.h"
 
 namespace homeport::coordination {
 namespace {

@@ -2,7 +2,7 @@
 #include <atomic>
 #include <cstdio>
 
-#include "coordination/coordination_server.h"
+#include "coordination/backends/coordination_server.h"
 
 int main(int argc, char** argv) {
   if (argc != 4) return 2;

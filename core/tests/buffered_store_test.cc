@@ -1,4 +1,4 @@
-#include "core/buffered_store.h"
+#include "core/store/buffered_store.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <random>
 #include <vector>
 
-#include "core/memory_store.h"
+#include "core/store/memory_store.h"
 
 namespace homeport::core {
 namespace {

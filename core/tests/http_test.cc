@@ -1,4 +1,4 @@
-#include "core/http.h"
+#include "core/os/http.h"
 
 #include <arpa/inet.h>
 #include <gtest/gtest.h>

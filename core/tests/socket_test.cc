@@ -1,4 +1,4 @@
-#include "core/socket.h"
+#include "core/net/socket.h"
 
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
@@ -12,8 +12,8 @@
 #include <functional>
 #include <thread>
 
-#include "core/reconnects.h"
-#include "core/wakeup.h"
+#include "core/io/wakeup.h"
+#include "core/net/reconnects.h"
 
 namespace homeport::core {
 namespace {

@@ -1,4 +1,4 @@
-#include "core/store.h"
+#include "core/store/store.h"
 
 #include <gtest/gtest.h>
 #include <stdlib.h>
@@ -10,10 +10,10 @@
 #include <random>
 #include <set>
 
-#include "core/buffered_store.h"
-#include "core/memory_store.h"
-#include "core/rocks_store.h"
-#include "core/store_layer.h"
+#include "core/os/rocks_store.h"
+#include "core/store/buffered_store.h"
+#include "core/store/memory_store.h"
+#include "core/store/store_layer.h"
 
 namespace homeport::core {
 namespace {

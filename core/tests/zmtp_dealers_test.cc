@@ -1,5 +1,5 @@
 // Against ZeroMQ's own ROUTER, and ours. Time is the test's: only `now_` moves it.
-#include "core/zmtp_dealers.h"
+#include "core/net/zmtp_dealers.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <functional>
 #include <string>
 
-#include "core/zmtp_router.h"
+#include "core/net/zmtp_router.h"
 
 namespace homeport::core {
 namespace {

@@ -1,5 +1,5 @@
 // Against ZeroMQ's own DEALER, as clients use it.
-#include "core/zmtp_router.h"
+#include "core/net/zmtp_router.h"
 
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
@@ -15,8 +15,8 @@
 #include <thread>
 #include <vector>
 
+#include "core/net/zmtp.h"
 #include "core/tests/zmtp_peer.h"
-#include "core/zmtp.h"
 
 namespace homeport::core {
 namespace {

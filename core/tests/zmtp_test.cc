@@ -1,4 +1,4 @@
-#include "core/zmtp.h"
+#include "core/net/zmtp.h"
 
 #include <gtest/gtest.h>
 

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "quorum_queue/codec.h"
-#include "quorum_queue/messages.h"
+#include "quorum_queue/protocol/codec.h"
+#include "quorum_queue/protocol/messages.h"
 
 namespace homeport::quorum_queue {
 

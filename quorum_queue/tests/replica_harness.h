@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "quorum_queue/log_record.h"
-#include "quorum_queue/replica.h"
+#include "quorum_queue/replica/log_record.h"
+#include "quorum_queue/replica/replica.h"
 #include "quorum_queue/tests/queue_test_util.h"
 
 namespace homeport::quorum_queue {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "quorum_queue/segment_log.h"
+#include "quorum_queue/storage/segment_log.h"
 
 namespace homeport::quorum_queue {
 

@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "quorum_queue/codec.h"
+#include "quorum_queue/protocol/codec.h"
+#include "quorum_queue/stream/writer.h"
 #include "quorum_queue/tests/queue_test_util.h"
-#include "quorum_queue/writer.h"
 
 namespace homeport::quorum_queue {
 

@@ -12,15 +12,15 @@
 #include <string>
 #include <vector>
 
-#include "core/config.h"
-#include "core/messaging/keys.h"
-#include "core/messaging/rows.h"
-#include "core/messaging/sync.h"
-#include "core/messaging/user_rows.h"
+#include "core/config/config.h"
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/rows.h"
+#include "core/messaging/model/user_rows.h"
+#include "core/messaging/query/sync.h"
 #include "replicator/tests/chat.h"
 #include "replicator/tests/received.h"
 #include "replicator/tests/world.h"
-#include "router/acknowledgements.h"
+#include "router/gateway/acknowledgements.h"
 
 namespace homeport::replicator {
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/messaging/takeover_attempt.h"
+#include "core/messaging/failover/takeover_attempt.h"
 #include "replicator/tests/world.h"
 
 namespace homeport::replicator {

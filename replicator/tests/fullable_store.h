@@ -1,7 +1,7 @@
 // FullableStore: a MemoryStore whose disk can be full.
 #pragma once
 
-#include "core/memory_store.h"
+#include "core/store/memory_store.h"
 
 namespace homeport::replicator {
 

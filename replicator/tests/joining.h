@@ -9,8 +9,8 @@
 #include <functional>
 #include <utility>
 
-#include "core/messaging/region_snapshot.h"
-#include "core/messaging/takeovers.h"
+#include "core/messaging/entries/takeovers.h"
+#include "core/messaging/failover/region_snapshot.h"
 #include "replicator/tests/world.h"
 
 namespace homeport::replicator {

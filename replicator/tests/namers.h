@@ -19,11 +19,11 @@
 #include <variant>
 #include <vector>
 
-#include "core/messaging/entry.h"
-#include "core/messaging/handles.h"
-#include "core/messaging/keys.h"
-#include "core/messaging/rows.h"
-#include "core/messaging/takeovers.h"
+#include "core/messaging/entries/entry.h"
+#include "core/messaging/entries/takeovers.h"
+#include "core/messaging/model/handles.h"
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/rows.h"
 #include "core/tests/messaging/name_spec.h"
 #include "replicator/tests/world.h"
 

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/messaging/operations.h"
+#include "core/messaging/model/operations.h"
 #include "replicator/tests/world.h"
 
 namespace homeport::replicator {

@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/messaging/sync.h"
+#include "core/messaging/query/sync.h"
 
 namespace homeport::replicator {
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "core/messaging/conflicts.h"
-#include "core/messaging/records.h"
+#include "core/messaging/failover/conflicts.h"
+#include "core/messaging/query/records.h"
 #include "replicator/tests/world.h"
 
 namespace homeport::replicator {

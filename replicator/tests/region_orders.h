@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/messaging/operations.h"
-#include "core/messaging/queries.h"
+#include "core/messaging/model/operations.h"
+#include "core/messaging/query/queries.h"
 #include "replicator/tests/operators.h"
 #include "replicator/tests/world.h"
 

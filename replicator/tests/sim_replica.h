@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "core/check.h"
-#include "quorum_queue/codec.h"
-#include "quorum_queue/log_record.h"
-#include "quorum_queue/replica.h"
+#include "quorum_queue/protocol/codec.h"
+#include "quorum_queue/replica/log_record.h"
+#include "quorum_queue/replica/replica.h"
 
 namespace homeport::replicator {
 

@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "quorum_queue/writer.h"
+#include "quorum_queue/stream/writer.h"
 #include "replicator/region.h"
 
 namespace homeport::replicator {

@@ -7,10 +7,10 @@
 
 #include "core/check.h"
 #include "core/format.h"
-#include "core/messaging/entry_bytes.h"
-#include "core/messaging/intents.h"
-#include "core/messaging/keys.h"
-#include "core/messaging/row_codec.h"
+#include "core/messaging/entries/entry_bytes.h"
+#include "core/messaging/entries/intents.h"
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/row_codec.h"
 
 namespace homeport::replicator {
 

@@ -14,11 +14,11 @@
 #include <utility>
 #include <vector>
 
-#include "core/messaging/commands.h"
-#include "core/messaging/entry.h"
-#include "core/messaging/messaging.capnp.h"
-#include "core/messaging/rows.h"
-#include "core/messaging/takeovers.h"
+#include "core/messaging/entries/entry.h"
+#include "core/messaging/entries/takeovers.h"
+#include "core/messaging/model/commands.h"
+#include "core/messaging/model/messaging.capnp.h"
+#include "core/messaging/model/rows.h"
 
 namespace homeport::replicator {
 

@@ -6,14 +6,14 @@
 
 #include "core/check.h"
 #include "core/format.h"
-#include "core/messaging/entry.h"
-#include "core/messaging/intents.h"
-#include "core/messaging/keys.h"
-#include "core/messaging/queries.h"
-#include "core/messaging/restate.h"
-#include "core/messaging/rows.h"
-#include "core/messaging/sync.h"
-#include "quorum_queue/codec.h"
+#include "core/messaging/entries/entry.h"
+#include "core/messaging/entries/intents.h"
+#include "core/messaging/failover/restate.h"
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/rows.h"
+#include "core/messaging/query/queries.h"
+#include "core/messaging/query/sync.h"
+#include "quorum_queue/protocol/codec.h"
 
 namespace homeport::replicator {
 

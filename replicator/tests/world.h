@@ -18,11 +18,11 @@
 #include <utility>
 #include <vector>
 
-#include "core/buffered_store.h"
-#include "core/memory_store.h"
-#include "core/messaging/messaging.capnp.h"
-#include "core/messaging/queries.h"
-#include "core/messaging/sync.h"
+#include "core/messaging/model/messaging.capnp.h"
+#include "core/messaging/query/queries.h"
+#include "core/messaging/query/sync.h"
+#include "core/store/buffered_store.h"
+#include "core/store/memory_store.h"
 #include "replicator/region.h"
 #include "replicator/tests/fullable_store.h"
 #include "replicator/tests/sim_replica.h"

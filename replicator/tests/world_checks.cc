@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "core/format.h"
-#include "core/messaging/entry.h"
-#include "core/messaging/keys.h"
-#include "core/messaging/rows.h"
+#include "core/messaging/entries/entry.h"
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/rows.h"
 #include "replicator/tests/world.h"
 
 namespace homeport::replicator {

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "replicator/tests/world.h"
-#include "router/client_links.h"
+#include "router/client/client_links.h"
 #include "router/tests/region_gateways.h"
 #include "router/tests/sim_process.h"
 

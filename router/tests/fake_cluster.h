@@ -15,11 +15,11 @@
 #include <utility>
 #include <vector>
 
-#include "core/clock.h"
-#include "core/socket.h"
-#include "router/client.h"
-#include "router/client_peers.h"
+#include "core/io/clock.h"
+#include "core/net/socket.h"
+#include "router/client/client.h"
 #include "router/tests/three_regions.h"
+#include "router/wire/client_peers.h"
 
 namespace homeport::router {
 

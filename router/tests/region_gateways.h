@@ -12,11 +12,11 @@
 #include <utility>
 #include <variant>
 
-#include "core/messaging/keys.h"
-#include "core/messaging/user_rows.h"
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/user_rows.h"
 #include "replicator/tests/world.h"
-#include "router/gateway.h"
-#include "router/strangers.h"
+#include "router/gateway/gateway.h"
+#include "router/requests/strangers.h"
 
 namespace homeport::router {
 

@@ -11,8 +11,8 @@
 #include <utility>
 #include <variant>
 
-#include "coordination/memory_coordination.h"
-#include "coordination/region_lease.h"
+#include "coordination/registry/region_lease.h"
+#include "coordination/store/memory_coordination.h"
 #include "coordination/tests/ask_at_once.h"
 #include "replicator/tests/world.h"
 

@@ -13,13 +13,13 @@
 #include <utility>
 #include <vector>
 
-#include "core/messaging/keys.h"
-#include "core/messaging/snapshot.h"
-#include "core/messaging/user_rows.h"
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/user_rows.h"
+#include "core/messaging/query/snapshot.h"
 #include "replicator/tests/chat.h"
 #include "replicator/tests/received.h"
-#include "router/client_impl.h"
-#include "router/session.h"
+#include "router/client/client_impl.h"
+#include "router/client/session.h"
 #include "router/tests/client_network.h"
 
 namespace homeport::router {

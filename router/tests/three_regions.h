@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "core/tests/messaging/world.h"
-#include "router/gateway.h"
-#include "router/strangers.h"
-#include "router/wire.h"
+#include "router/gateway/gateway.h"
+#include "router/requests/strangers.h"
+#include "router/wire/wire.h"
 
 namespace homeport::router {
 

@@ -1,7 +1,7 @@
 // What HTTP clients say: requests as method, target and body; messages on a stream.
 #include "core/check.h"
-#include "router/api.h"
-#include "router/stream_session.h"
+#include "router/api/api.h"
+#include "router/api/stream_session.h"
 #include "tests/fuzz/target.h"
 
 namespace homeport::fuzz {

@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "core/check.h"
-#include "core/zmtp.h"
-#include "router/snapshot_wire.h"
-#include "router/wire.h"
+#include "core/net/zmtp.h"
+#include "daemon/bootstrap/snapshot_wire.h"
+#include "router/wire/wire.h"
 #include "tests/fuzz/target.h"
 
 namespace homeport::fuzz {

@@ -1,6 +1,6 @@
 // The coordination store's messages, and what its server keeps on disk.
-#include "coordination/codec.h"
-#include "coordination/etcd_json.h"
+#include "coordination/backends/etcd_json.h"
+#include "coordination/protocol/codec.h"
 #include "core/check.h"
 #include "tests/fuzz/target.h"
 

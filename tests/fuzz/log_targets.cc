@@ -9,10 +9,10 @@
 
 #include "core/check.h"
 #include "core/codec.h"
-#include "quorum_queue/codec.h"
-#include "quorum_queue/log_record.h"
-#include "quorum_queue/segment_format.h"
-#include "quorum_queue/segment_recovery.h"
+#include "quorum_queue/protocol/codec.h"
+#include "quorum_queue/replica/log_record.h"
+#include "quorum_queue/storage/segment_format.h"
+#include "quorum_queue/storage/segment_recovery.h"
 #include "tests/fuzz/target.h"
 
 namespace homeport::fuzz {

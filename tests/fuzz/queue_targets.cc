@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/check.h"
-#include "quorum_queue/codec.h"
+#include "quorum_queue/protocol/codec.h"
 #include "quorum_queue/tests/queue_test_util.h"
 #include "tests/fuzz/target.h"
 

@@ -14,7 +14,7 @@
 #include <random>
 #include <vector>
 
-#include "core/clock.h"
+#include "core/io/clock.h"
 #include "core/json.h"
 #include "tests/life/crowd.h"
 

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/config.h"
-#include "router/client.h"
+#include "core/config/config.h"
+#include "router/client/client.h"
 
 namespace homeport::life {
 

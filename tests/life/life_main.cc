@@ -12,10 +12,10 @@
 #include <random>
 #include <vector>
 
-#include "core/clock.h"
-#include "core/config.h"
+#include "core/config/config.h"
+#include "core/io/clock.h"
 #include "core/json.h"
-#include "router/client.h"
+#include "router/client/client.h"
 #include "tests/life/crowd.h"
 #include "tests/life/ledger.h"
 

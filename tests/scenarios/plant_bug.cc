@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "quorum_queue/planted.h"
+#include "quorum_queue/protocol/planted.h"
 
 namespace homeport::scenarios {
 

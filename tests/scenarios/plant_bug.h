@@ -2,7 +2,7 @@
 // scenario must miss it. Only in homeportd-planted, which is never a product.
 #pragma once
 
-#include "core/config.h"
+#include "core/config/config.h"
 
 namespace homeport::scenarios {
 

@@ -1,7 +1,7 @@
 // Bugs of the mender.
 #include <algorithm>
 
-#include "quorum_queue/codec.h"
+#include "quorum_queue/protocol/codec.h"
 #include "tests/sim/planted_bug.h"
 #include "tests/sim/queue_sim.h"
 

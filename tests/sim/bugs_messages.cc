@@ -1,8 +1,8 @@
 // Bugs that the simulation makes of correct machines, on the way of messages and records.
 #include <algorithm>
 
-#include "quorum_queue/codec.h"
-#include "quorum_queue/log_record.h"
+#include "quorum_queue/protocol/codec.h"
+#include "quorum_queue/replica/log_record.h"
 #include "tests/sim/planted_bug.h"
 #include "tests/sim/queue_sim.h"
 

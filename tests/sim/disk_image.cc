@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "quorum_queue/codec.h"
-#include "quorum_queue/log_record.h"
+#include "quorum_queue/protocol/codec.h"
+#include "quorum_queue/replica/log_record.h"
 
 namespace homeport::sim {
 

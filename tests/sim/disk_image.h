@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "quorum_queue/messages.h"
+#include "quorum_queue/protocol/messages.h"
 
 namespace homeport::sim {
 

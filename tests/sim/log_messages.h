@@ -1,7 +1,7 @@
 // Lines of the event log for messages that arrive.
 #pragma once
 
-#include "quorum_queue/messages.h"
+#include "quorum_queue/protocol/messages.h"
 #include "tests/sim/event_log.h"
 #include "tests/sim/sim_network.h"
 

@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
-#include "quorum_queue/replica.h"
-#include "quorum_queue/writer.h"
+#include "quorum_queue/replica/replica.h"
+#include "quorum_queue/stream/writer.h"
 #include "tests/sim/sim_network.h"
 #include "tests/sim/sim_options.h"
 

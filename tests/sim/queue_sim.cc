@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "core/check.h"
-#include "quorum_queue/codec.h"
-#include "quorum_queue/planted.h"
+#include "quorum_queue/protocol/codec.h"
+#include "quorum_queue/protocol/planted.h"
 #include "tests/sim/log_messages.h"
 
 namespace homeport::sim {

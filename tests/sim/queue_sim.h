@@ -14,13 +14,13 @@
 #include <utility>
 #include <vector>
 
-#include "quorum_queue/admitter.h"
-#include "quorum_queue/mender.h"
-#include "quorum_queue/reader.h"
-#include "quorum_queue/regrouper.h"
-#include "quorum_queue/restorer.h"
-#include "quorum_queue/retire.h"
-#include "quorum_queue/writer.h"
+#include "quorum_queue/repair/admitter.h"
+#include "quorum_queue/repair/mender.h"
+#include "quorum_queue/repair/regrouper.h"
+#include "quorum_queue/repair/restorer.h"
+#include "quorum_queue/repair/retire.h"
+#include "quorum_queue/stream/reader.h"
+#include "quorum_queue/stream/writer.h"
 #include "tests/sim/event_log.h"
 #include "tests/sim/note.h"
 #include "tests/sim/planted_bug.h"

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "quorum_queue/codec.h"
+#include "quorum_queue/protocol/codec.h"
 #include "tests/sim/queue_sim.h"
 
 namespace homeport::sim {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "quorum_queue/batch_log.h"
+#include "quorum_queue/stream/batch_log.h"
 #include "tests/sim/queue_sim.h"
 
 namespace homeport::sim {

@@ -7,7 +7,7 @@
 #include <ostream>
 #include <string>
 
-#include "quorum_queue/log_record.h"
+#include "quorum_queue/replica/log_record.h"
 #include "quorum_queue/tests/queue_test_util.h"
 #include "tests/sim/checker.h"
 #include "tests/sim/disk_image.h"

@@ -5,8 +5,8 @@
 #include <iterator>
 
 #include "core/check.h"
-#include "quorum_queue/codec.h"
-#include "quorum_queue/log_record.h"
+#include "quorum_queue/protocol/codec.h"
+#include "quorum_queue/replica/log_record.h"
 
 namespace homeport::sim {
 

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "quorum_queue/replica.h"
+#include "quorum_queue/replica/replica.h"
 #include "tests/sim/event_log.h"
 #include "tests/sim/note.h"
 #include "tests/sim/planted_bug.h"

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "quorum_queue/batch_log.h"
-#include "quorum_queue/codec.h"
+#include "quorum_queue/protocol/codec.h"
+#include "quorum_queue/stream/batch_log.h"
 #include "tests/sim/checker.h"
 
 namespace homeport::sim {

@@ -10,7 +10,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "core/clock.h"
+#include "core/io/clock.h"
 
 namespace homeport::wan {
 namespace {

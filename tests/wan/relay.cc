@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "core/check.h"
-#include "core/clock.h"
+#include "core/io/clock.h"
 
 namespace homeport::wan {
 

@@ -14,7 +14,7 @@
 #include <thread>
 #include <vector>
 
-#include "core/clock.h"
+#include "core/io/clock.h"
 #include "tests/sim/sim_random.h"
 #include "tests/wan/control_server.h"
 

@@ -8,9 +8,9 @@
 #include <cstdio>
 #include <exception>
 
-#include "core/clock.h"
-#include "core/files.h"
-#include "core/table_reader.h"
+#include "core/config/table_reader.h"
+#include "core/io/clock.h"
+#include "core/io/files.h"
 #include "core/version.h"
 #include "tests/wan/control_server.h"
 #include "tests/wan/loop.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/table_reader.h"
+#include "core/config/table_reader.h"
 
 namespace homeport::wan {
 namespace {

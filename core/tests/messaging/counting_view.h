@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "core/store.h"
+#include "core/store/store.h"
 
 namespace homeport::core {
 

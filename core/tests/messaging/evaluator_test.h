@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "core/messaging/evaluator.h"
-#include "core/messaging/intents.h"
-#include "core/messaging/keys.h"
-#include "core/messaging/rows.h"
+#include "core/messaging/entries/intents.h"
+#include "core/messaging/evaluate/evaluator.h"
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/rows.h"
 #include "core/tests/messaging/world.h"
 
 namespace homeport::core {

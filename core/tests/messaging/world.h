@@ -11,13 +11,13 @@
 #include <string>
 #include <vector>
 
-#include "core/config.h"
-#include "core/memory_store.h"
-#include "core/messaging/commands.h"
-#include "core/messaging/entry.h"
-#include "core/messaging/evaluator.h"
-#include "core/messaging/queries.h"
-#include "core/messaging/sync.h"
+#include "core/config/config.h"
+#include "core/messaging/entries/entry.h"
+#include "core/messaging/evaluate/evaluator.h"
+#include "core/messaging/model/commands.h"
+#include "core/messaging/query/queries.h"
+#include "core/messaging/query/sync.h"
+#include "core/store/memory_store.h"
 
 namespace homeport::core {
 

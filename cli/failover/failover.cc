@@ -1,0 +1,463 @@
+// homeport region failover plan | apply | verify | status | abort: another region goes on for one
+// that is dead. docs/takeover.md, docs/operations.md.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include "cli/common/journal.h"
+#include "cli/common/verbs.h"
+#include "cli/failover/dead_region.h"
+#include "cli/failover/failover_facts.h"
+#include "core/io/clock.h"
+#include "core/io/files.h"
+#include "daemon/coordination/region_takeovers.h"
+
+namespace homeport::cli {
+namespace {
+
+using coordination::TakeoverView;
+using core::Incarnation;
+
+constexpr std::chrono::milliseconds kLookEvery{100};
+constexpr std::chrono::seconds kStoreTimeout{10};
+constexpr std::chrono::seconds kCloseWithin{10};
+
+struct Options {
+  std::string dead;
+  std::string heir;
+  std::string also_dead;  // "ca,us"
+  std::string confirm;
+  uint64_t max_missing = 0;
+  int wait_s = 60;
+};
+
+Result<FailoverSides> SidesOf(const ClusterConfig& config, const Options& options) {
+  FailoverSides sides;
+  RETURN_IF_ERROR(CheckRegion(config, options.heir));
+  sides.heir = config.FindRegion(options.heir);
+  std::vector<std::string> names = SplitCommas(options.also_dead);
+  names.push_back(options.dead);
+  for (const std::string& name : names) {
+    RETURN_IF_ERROR(CheckRegion(config, name));
+    if (name == options.heir) {
+      return Status::BadRequest(fmt::format("{} cannot be taken over by itself", name));
+    }
+    if (!sides.IsDead(name)) sides.dead.push_back(config.FindRegion(name));
+  }
+  std::sort(sides.dead.begin(), sides.dead.end(),
+            [](const auto* a, const auto* b) { return a->incarnation < b->incarnation; });
+  return sides;
+}
+
+std::string ArgumentsOf(const Options& options) {
+  std::string arguments = fmt::format("{} --to {}", options.dead, options.heir);
+  if (!options.also_dead.empty()) arguments += " --also-dead " + options.also_dead;
+  return arguments;
+}
+
+// ---- plan
+
+int Plan(const Globals& globals, const Options& options) {
+  constexpr const char* kVerb = "region failover plan";
+  const auto config = LoadCluster(globals);
+  if (!config.ok()) return PrintError(kVerb, config.status());
+  if (const auto sides = SidesOf(*config, options); !sides.ok()) {
+    return PrintError(kVerb, sides.status());
+  }
+  const auto cluster = FailoverCluster::Connect(globals, options.heir);
+  if (!cluster.ok()) return PrintError(kVerb, cluster.status());
+  const auto sides = SidesOf((*cluster)->config(), options);
+  const auto facts = (*cluster)->Gather(*sides);
+  if (!facts.ok()) return PrintError(kVerb, facts.status());
+  const FailoverPlan plan = MakeFailoverPlan(*facts);
+  if (globals.format == Format::kJson) {
+    PrintJson(ToJson(*facts, plan));
+    return kExitOk;
+  }
+  Print(*facts, plan);
+  Say(fmt::format("nothing was changed; `homeport region failover apply {} --confirm={}` does it",
+                  ArgumentsOf(options), options.dead));
+  return kExitOk;
+}
+
+// ---- apply
+
+class Application {
+ public:
+  // `order`: a random number by which the takeover is known.
+  Application(FailoverCluster& cluster, const Options& options, const FailoverSides& sides,
+              uint64_t order)
+      : cluster_(cluster),
+        options_(options),
+        sides_(sides),
+        end_(core::SteadyNow() + std::chrono::seconds(options.wait_s)),
+        order_(order) {}
+
+  // The takeover that was committed. `journal` is told what is missing before there is no way back.
+  Result<core::Takeover> Run(FailoverFacts facts, Journal* journal) {
+    RETURN_IF_ERROR(BringOver(&facts));
+    missing_ = MakeFailoverPlan(facts).missing;
+    if (missing_ > options_.max_missing) {
+      return Status::Refused(fmt::format(
+          "{0} entries that {1} had committed are in no region that lives, and at most {2} may be "
+          "missing: start replicas of {1} if you can, or accept it with --max-missing {0}; they "
+          "are taken in when {1} comes back",
+          missing_, options_.dead, options_.max_missing));
+    }
+    journal->End(core::JournalState::kRunning, {{"missing", missing_}});
+    ASSIGN_OR_RETURN(const uint64_t attempt, Begin());
+    // Who lives, or has just come up again, is refused from now on: what its writers took until now
+    // ends here.
+    for (size_t i = 0; i < sides_.dead.size(); ++i) {
+      if (!facts.dead[i].recoverable) continue;
+      const auto closed = CloseStreams(cluster_.context(), cluster_.config(), *sides_.dead[i],
+                                       cluster_.store(), kCloseWithin);
+      if (!closed.ok()) {
+        Say(
+            fmt::format("{} is not closed to its old writer, which may write on until it hears of "
+                        "the takeover: {}",
+                        sides_.dead[i]->name, closed.status().message()));
+      }
+    }
+    return Follow(attempt);
+  }
+  uint64_t missing() const { return missing_; }
+  // The regions take it from there, whatever becomes of who ordered it.
+  bool has_begun() const { return has_begun_; }
+
+ private:
+  // What only the replicas of the dead have is committed, and pulled by those that live.
+  Status BringOver(FailoverFacts* facts) {
+    std::vector<StreamWriters> writers;  // until all is read
+    for (size_t i = 0; i < sides_.dead.size(); ++i) {
+      if (!facts->dead[i].recoverable) continue;
+      auto closed = CloseStreams(cluster_.context(), cluster_.config(), *sides_.dead[i],
+                                 cluster_.store(), kCloseWithin);
+      if (!closed.ok()) {
+        Say(fmt::format("what only replicas of {} have is not brought over: {}",
+                        sides_.dead[i]->name, closed.status().ToString()));
+        continue;
+      }
+      for (const auto& [stream, writer] : *closed) {
+        facts->dead[i].committed[stream] = writer->Status().committed.value();
+      }
+      writers.push_back(std::move(closed).value());
+    }
+    if (writers.empty()) return {};
+    std::string told;
+    while (true) {
+      const uint64_t missing = MakeFailoverPlan(*facts).missing;
+      if (missing == 0) return {};
+      Tell(&told, fmt::format("{} entries are still to be pulled from the replicas of {}", missing,
+                              options_.dead));
+      if (core::SteadyNow() > end_) return {};  // the caller looks at what is missing
+      std::this_thread::sleep_for(kLookEvery);
+      ASSIGN_OR_RETURN(facts->live, cluster_.LiveReports(sides_));
+    }
+  }
+
+  Result<uint64_t> Begin() {
+    coordination::TakeoverOrder order;
+    for (const core::RegionConfig* region : sides_.dead) order.dead.push_back(region->incarnation);
+    order.heir = sides_.heir->incarnation;
+    order.by = WhoAsks();
+    order.at = core::WallNow();
+    order.order = order_;
+    coordination::BeginTakeover begin(order, router::IncarnationsOf(cluster_.config()),
+                                      coordination::Token(core::RandomBits() | 1));
+    RETURN_IF_ERROR(cluster_.store().Run(begin, kStoreTimeout));
+    has_begun_ = true;
+    return begin.attempt();
+  }
+
+  Result<core::Takeover> Follow(uint64_t attempt) {
+    std::string told;
+    while (true) {
+      ASSIGN_OR_RETURN(const TakeoverView view, cluster_.View());
+      const auto& under_way = view.record.state.attempt;
+      if (!under_way || under_way->id != attempt) {
+        const core::Takeover* death =
+            view.record.state.committed.DeathOf(sides_.dead.front()->incarnation);
+        if (death != nullptr) return *death;
+        return Status::Refused("it was aborted by " + view.record.aborted_by);
+      }
+      std::string awaited;
+      for (const Incarnation one : view.Awaited()) {
+        awaited += (awaited.empty() ? "" : ", ") + view.NameOf(one);
+      }
+      Tell(&told, awaited.empty() ? fmt::format("{} goes on", options_.heir)
+                                  : fmt::format("waits for {} to {}", awaited,
+                                                under_way->filling ? "have all up to the cut"
+                                                                   : "stop and say how far it is"));
+      if (core::SteadyNow() > end_) {
+        return Status::Unavailable(fmt::format(
+            "not over within {} s, and it goes on: {}; `homeport region failover status` shows it, "
+            "`abort` ends it",
+            options_.wait_s, told));
+      }
+      std::this_thread::sleep_for(kLookEvery);
+    }
+  }
+
+  static void Tell(std::string* told, std::string what) {
+    if (*told == what) return;
+    Say(what);
+    *told = std::move(what);
+  }
+
+  FailoverCluster& cluster_;
+  const Options& options_;
+  const FailoverSides& sides_;
+  const core::Instant end_;
+  const uint64_t order_;
+  bool has_begun_ = false;
+  uint64_t missing_ = 0;
+};
+
+int Apply(const Globals& globals, const Options& options) {
+  constexpr const char* kVerb = "region failover apply";
+  const auto config = LoadCluster(globals);
+  if (!config.ok()) return PrintError(kVerb, config.status());
+  if (const auto sides = SidesOf(*config, options); !sides.ok()) {
+    return PrintError(kVerb, sides.status());
+  }
+  const auto cluster = FailoverCluster::Connect(globals, options.heir);
+  if (!cluster.ok()) return PrintError(kVerb, cluster.status());
+  const auto sides = SidesOf((*cluster)->config(), options);
+  auto facts = (*cluster)->Gather(*sides);
+  if (!facts.ok()) return PrintError(kVerb, facts.status());
+  if (globals.format == Format::kTable) Print(*facts, MakeFailoverPlan(*facts));
+  if (options.confirm != options.dead) {
+    return PrintError(
+        kVerb,
+        Status::BadRequest(
+            options.confirm.empty()
+                ? fmt::format("{} would never serve again as it is", options.dead)
+                : fmt::format("--confirm={} is not {}", options.confirm, options.dead)),
+        fmt::format("if that is what you want, add --confirm={}", options.dead));
+  }
+  Journal journal(&(*cluster)->client(), "failover", ArgumentsOf(options),
+                  sides->dead.front()->incarnation);
+  journal.Begin();
+  const core::Instant begun = core::SteadyNow();
+  Application application(**cluster, options, *sides, journal.id());
+  const auto takeover = application.Run(std::move(*facts), &journal);
+  if (!takeover.ok()) {
+    // Its heir writes down how it ends.
+    const bool goes_on =
+        application.has_begun() && takeover.status().code() == core::Code::kUnavailable;
+    journal.End(goes_on ? core::JournalState::kRunning : core::JournalState::kFailed,
+                {{"missing", application.missing()}}, {takeover.status().ToString()});
+    return PrintError(kVerb, takeover.status());
+  }
+  const double seconds = std::chrono::duration<double>(core::SteadyNow() - begun).count();
+  journal.End(core::JournalState::kDone, {{"missing", application.missing()}},
+              router::JournalLinesOf((*cluster)->config(), *takeover));
+  if (globals.format == Format::kJson) {
+    PrintJson({{"region", options.dead},
+               {"heir", options.heir},
+               {"takeover", takeover->number},
+               {"missing", application.missing()},
+               {"seconds", seconds},
+               {"journal", journal.number()}});
+    return kExitOk;
+  }
+  PrintLine(fmt::format("{} goes on for {}: takeover {}, after {:.1f} s", options.heir,
+                        options.dead, takeover->number, seconds));
+  Say(fmt::format("`homeport region failover verify {}` looks whether all is well", options.dead));
+  return kExitOk;
+}
+
+// ---- verify
+
+// What is not well yet; empty: all is.
+std::vector<std::string> Troubles(const core::Takeovers& takeovers, const core::RegionConfig& dead,
+                                  const std::vector<router::RegionReport>& live,
+                                  const std::string& heir) {
+  std::vector<std::string> troubles;
+  for (const router::RegionReport& report : live) {
+    if (!report.takeovers.IsDead(dead.incarnation)) {
+      troubles.push_back(fmt::format("{} has not heard of it", report.region));
+    }
+    for (const auto& stream : report.streams) {
+      if (stream.stream.incarnation() != dead.incarnation) continue;
+      const uint64_t cut = takeovers.CutOf(stream.stream).value();
+      if (stream.applied == cut) continue;
+      troubles.push_back(fmt::format("{} has {}/{} up to {}, and it ends with {}", report.region,
+                                     dead.name, stream.stream.shard().value(), stream.applied,
+                                     cut));
+    }
+    if (report.region == heir && !report.ready) troubles.push_back(heir + " is not ready");
+  }
+  return troubles;
+}
+
+int VerifyTaken(const Globals& globals, const Options& options) {
+  constexpr const char* kVerb = "region failover verify";
+  const auto cluster = FailoverCluster::Connect(globals, "");
+  if (!cluster.ok()) return PrintError(kVerb, cluster.status());
+  const ClusterConfig& config = (*cluster)->config();
+  if (Status bad = CheckRegion(config, options.dead); !bad.ok()) return PrintError(kVerb, bad);
+  const core::RegionConfig& dead = *config.FindRegion(options.dead);
+  const core::Instant end = core::SteadyNow() + std::chrono::seconds(options.wait_s);
+  std::vector<std::string> troubles;
+  std::string heir;
+  while (true) {
+    const auto view = (*cluster)->View();
+    if (!view.ok()) return PrintError(kVerb, view.status());
+    const core::Takeovers& takeovers = view->record.state.committed;
+    if (!takeovers.IsDead(dead.incarnation)) {
+      return PrintError(kVerb, Status::BadRequest(options.dead + " was not taken over"),
+                        "`homeport region failover status` shows what is under way");
+    }
+    heir = view->NameOf(takeovers.HeirOf(dead.incarnation));
+    const auto live = (*cluster)->LiveReports({{&dead}, nullptr});
+    troubles = live.ok() ? Troubles(takeovers, dead, *live, heir)
+                         : std::vector<std::string>{live.status().message()};
+    if (troubles.empty() || core::SteadyNow() > end) break;
+    std::this_thread::sleep_for(kLookEvery);
+  }
+  if (globals.format == Format::kJson) {
+    PrintJson({{"region", options.dead},
+               {"heir", heir},
+               {"well", troubles.empty()},
+               {"troubles", troubles}});
+  } else if (troubles.empty()) {
+    PrintLine(fmt::format("{} goes on for {}, and every region that lives has all that counts",
+                          heir, options.dead));
+  }
+  for (const std::string& trouble : troubles) Say(trouble);
+  return troubles.empty() ? kExitOk : kExitFailed;
+}
+
+// ---- status, abort
+
+Json ToJson(const TakeoverView& view) {
+  const auto names = [&](const std::vector<Incarnation>& all) {
+    Json list = Json::array();
+    for (const Incarnation one : all) list.push_back(view.NameOf(one));
+    return list;
+  };
+  Json json = {{"takeovers", Json::array()}, {"attempt", nullptr}};
+  for (const core::Takeover& one : view.record.state.committed.all()) {
+    json["takeovers"].push_back(
+        {{"number", one.number}, {"dead", names(one.dead)}, {"heir", view.NameOf(one.heir)}});
+  }
+  if (const auto& attempt = view.record.state.attempt) {
+    json["attempt"] = {{"id", attempt->id},
+                       {"dead", names(attempt->dead)},
+                       {"heir", view.NameOf(attempt->heir)},
+                       {"phase", attempt->filling ? "filling" : "asking"},
+                       {"waits_for", names(view.Awaited())},
+                       {"by", view.record.by},
+                       {"at", FormatTime(view.record.at.count())}};
+  }
+  return json;
+}
+
+int ShowStatus(const Globals& globals) {
+  constexpr const char* kVerb = "region failover status";
+  const auto cluster = FailoverCluster::Connect(globals, "");
+  if (!cluster.ok()) return PrintError(kVerb, cluster.status());
+  const auto view = (*cluster)->View();
+  if (!view.ok()) return PrintError(kVerb, view.status());
+  const Json json = ToJson(*view);
+  if (globals.format == Format::kJson) {
+    PrintJson(json);
+    return kExitOk;
+  }
+  Table table({"TAKEOVER", "DEAD", "HEIR"});
+  for (const Json& one : json["takeovers"]) {
+    table.Add({std::to_string(one["number"].get<uint32_t>()),
+               fmt::format("{}", fmt::join(one["dead"].get<std::vector<std::string>>(), ", ")),
+               one["heir"].get<std::string>()});
+  }
+  if (!table.empty()) table.Print();
+  if (view->record.state.attempt) {
+    const auto awaited = json["attempt"]["waits_for"].get<std::vector<std::string>>();
+    PrintLine(view->DescribeAttempt());
+    PrintLine(
+        fmt::format("  {}; waits for {}", json["attempt"]["phase"].get<std::string>(),
+                    awaited.empty() ? "the heir" : fmt::format("{}", fmt::join(awaited, ", "))));
+  } else {
+    PrintLine("none is under way");
+  }
+  return kExitOk;
+}
+
+int Abort(const Globals& globals) {
+  constexpr const char* kVerb = "region failover abort";
+  const auto cluster = FailoverCluster::Connect(globals, "");
+  if (!cluster.ok()) return PrintError(kVerb, cluster.status());
+  const auto view = (*cluster)->View();
+  if (!view.ok()) return PrintError(kVerb, view.status());
+  const auto& attempt = view->record.state.attempt;
+  if (!attempt) return PrintError(kVerb, Status::BadRequest("none is under way"));
+  coordination::AbortTakeover abort(attempt->id, WhoAsks(),
+                                    coordination::Token(core::RandomBits() | 1));
+  const Status aborted = (*cluster)->store().Run(abort, kStoreTimeout);
+  if (!aborted.ok()) return PrintError(kVerb, aborted);
+  Journal journal(&(*cluster)->client(), "failover abort", view->NameOf(attempt->dead.front()),
+                  attempt->dead.front());
+  journal.End(core::JournalState::kDone, {}, {view->DescribeAttempt()});
+  // Whoever ordered it may have ended long ago.
+  Journal ordered(
+      &(*cluster)->client(), "failover",
+      fmt::format("{} --to {}", view->NameOf(attempt->dead.front()), view->NameOf(attempt->heir)),
+      attempt->dead.front(), view->record.order);
+  ordered.End(core::JournalState::kStopped, {}, {"aborted by " + WhoAsks()});
+  if (globals.format == Format::kJson) {
+    PrintJson({{"aborted", attempt->id}, {"journal", journal.number()}});
+  } else {
+    PrintLine("aborted: " + view->DescribeAttempt());
+  }
+  return kExitOk;
+}
+
+}  // namespace
+
+void AddFailover(CommandLine& line, CLI::App* region) {
+  const Globals& globals = line.globals;
+  const auto options = std::make_shared<Options>();
+  CLI::App* noun = region->add_subcommand("failover", "Another region goes on for a dead one");
+  noun->require_subcommand(1);
+  noun->fallthrough();
+  const auto add_sides = [&](CLI::App* verb) {
+    verb->add_option("region", options->dead, "That is dead")->required()->type_name("REGION");
+    verb->add_option("--to", options->heir, "Who goes on for it")->required()->type_name("REGION");
+    verb->add_option("--also-dead", options->also_dead, "Others that cannot take part")
+        ->type_name("REGIONS");
+  };
+  const auto add_wait = [&](CLI::App* verb) {
+    verb->add_option("--wait", options->wait_s, "For the regions that live")
+        ->type_name("SECONDS")
+        ->capture_default_str();
+  };
+  add_sides(line.Add(noun, "plan", "What would be missing; changes nothing",
+                     [&globals, options] { return Plan(globals, *options); }));
+  CLI::App* apply = line.Add(noun, "apply", "Take it over, for good",
+                             [&globals, options] { return Apply(globals, *options); });
+  add_sides(apply);
+  add_wait(apply);
+  apply->add_option("--confirm", options->confirm, "The dead region's name")->type_name("REGION");
+  apply->add_option("--max-missing", options->max_missing, "Entries known to be lost for now")
+      ->type_name("N")
+      ->check([](const std::string& text) {  // -1 would be read as all there could ever be
+        return text.starts_with('-') ? "expected a number from 0 on, found " + text : "";
+      })
+      ->capture_default_str();
+  CLI::App* verify = line.Add(noun, "verify", "Whether all is well after it",
+                              [&globals, options] { return VerifyTaken(globals, *options); });
+  verify->add_option("region", options->dead, "That was taken over")
+      ->required()
+      ->type_name("REGION");
+  add_wait(verify);
+  line.Add(noun, "status", "Takeovers there were, and the one under way",
+           [&globals] { return ShowStatus(globals); });
+  line.Add(noun, "abort", "End the one under way", [&globals] { return Abort(globals); });
+}
+
+}  // namespace homeport::cli

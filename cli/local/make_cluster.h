@@ -1,0 +1,53 @@
+// MakeCluster: a new cluster on one machine: its configuration and the formatted directories of all
+// regions and replicas. All of it appears at once, by a rename: a crash leaves no half-made
+// cluster.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/config/config.h"
+#include "core/status.h"
+
+namespace homeport::cli {
+
+struct MakeClusterOptions {
+  std::string data;  // absolute; must not exist or be empty
+  std::vector<std::string> regions = {"sh", "hk", "ca"};
+  uint16_t shards = 8;
+  uint16_t groups = 1;  // of three replicas, per region
+  // The first of 3 + 6 * groups ports per region, of the coordinator's 2, and of the doors; 0:
+  // found.
+  uint16_t base_port = 0;
+  bool irc_names = false;  // [names] allows all that are nicks on IRC
+  bool wan = false;        // regions see one another through a WAN box (tests/wan)
+};
+
+// In a cluster's directory: what its WAN box is told. There is one if and only if this file is.
+inline constexpr const char* kWanConfigName = "wan.toml";
+
+// Answers the configuration, written to data/cluster.toml.
+core::Result<core::ClusterConfig> MakeCluster(const MakeClusterOptions& options);
+
+// Ports that a region with so many groups of replicas needs.
+constexpr size_t PortsPerRegion(size_t groups) {
+  return 3 + 6 * groups;
+}
+// A region of this machine, with ports from `next_port` on, which goes on to the first that is not
+// given.
+core::RegionConfig NewRegion(const std::string& name, core::Incarnation incarnation,
+                             uint16_t groups, int* next_port);
+// Ok when a region may be called so; the message does not say where the name was given.
+core::Status CheckRegionName(const std::string& name);
+// Makes the directories of one region and its replicas below config.data.
+core::Status FormatRegionDirectories(const core::ClusterConfig& config,
+                                     const core::RegionConfig& region);
+
+// The first of `count` consecutive ports of 127.0.0.1 on which no one listens at this moment. Below
+// the range from which the system takes ports for outgoing connections: a connection must not take
+// a daemon's port while that is restarted (and one to a dead daemon's port must not be connected to
+// itself).
+core::Result<uint16_t> FindFreePorts(size_t count);
+
+}  // namespace homeport::cli

@@ -1,0 +1,155 @@
+#include "cli/local/make_region.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <thread>
+#include <utility>
+
+#include "cli/local/make_cluster.h"
+#include "cli/local/up_state.h"
+#include "coordination/backends/blocking.h"
+#include "coordination/registry/registry.h"
+#include "core/io/clock.h"
+#include "core/io/files.h"
+#include "daemon/bootstrap/bootstrap.h"
+
+namespace homeport::cli {
+
+using core::ClusterConfig;
+using core::Incarnation;
+using core::RegionConfig;
+using core::Result;
+using core::Status;
+
+namespace {
+
+constexpr std::chrono::seconds kClaimTimeout{10};
+constexpr std::chrono::seconds kTurnTimeout{60};
+constexpr std::chrono::milliseconds kLookEvery{100};
+
+}  // namespace
+
+Result<std::unique_ptr<core::DirectoryLock>> AwaitTurn(const std::string& data) {
+  if (!IsUp(data)) return std::unique_ptr<core::DirectoryLock>();
+  const std::string dir = data + "/CHANGE";  // which no region is called
+  RETURN_IF_ERROR(core::MakeDirectories(dir));
+  const core::Instant end = core::SteadyNow() + kTurnTimeout;
+  while (true) {
+    auto turn = core::DirectoryLock::Take(dir);
+    const bool is_held = !turn.ok() && turn.status().code() == core::Code::kUnavailable;
+    if (!is_held || core::SteadyNow() > end) return turn;
+    std::this_thread::sleep_for(kLookEvery);
+  }
+}
+
+Result<Incarnation> ClaimRegionNumber(const ClusterConfig& config, const std::string& region) {
+  Incarnation highest;
+  for (const RegionConfig& one : config.regions) highest = std::max(highest, one.incarnation);
+  core::Context context;
+  ASSIGN_OR_RETURN(auto client, coordination::OpenCoordination(context, config));
+  coordination::BlockingStore store(std::move(client));
+  coordination::ClaimIncarnation claim(region, core::WallNow(),
+                                       coordination::Token(core::RandomBits() | 1), highest + 1);
+  RETURN_IF_ERROR(store.Run(claim, kClaimTimeout));
+  return claim.number();
+}
+
+namespace {
+
+// As tables [[region]], and nothing else.
+std::string TablesOf(const ClusterConfig& config, std::vector<RegionConfig> regions) {
+  ClusterConfig alone = config;
+  alone.regions = std::move(regions);
+  alone.paths.clear();
+  const std::string formatted = core::FormatClusterConfig(alone);
+  return formatted.substr(formatted.find("\n[[region]]"));
+}
+
+// The text of a region's tables, from its [[region]] on; `number` counts from 0.
+std::pair<size_t, size_t> PlaceOfRegion(const std::string& text, size_t number) {
+  constexpr std::string_view kRegion = "\n[[region]]";
+  size_t begin = text.find(kRegion);
+  for (; number > 0 && begin != std::string::npos; --number) begin = text.find(kRegion, begin + 1);
+  if (begin == std::string::npos) return {begin, begin};
+  size_t end = text.find("\n[", begin + 1);
+  while (end != std::string::npos && text.compare(end, 10, "\n[[region.") == 0) {
+    end = text.find("\n[", end + 1);
+  }
+  end = std::min(end, text.size());
+  // What people wrote above the next table is about that one.
+  while (true) {
+    const size_t line = text.rfind('\n', end - 1);
+    if (line == std::string::npos || line <= begin || text.compare(line, 2, "\n#") != 0) break;
+    end = line;
+  }
+  return {begin, end};
+}
+
+Status WriteConfig(const ClusterConfig& config, const std::string& text) {
+  RETURN_IF_ERROR(core::ParseClusterConfig(text, config.file).status());
+  return core::WriteFileAtomically(config.file, text, core::Readers::kOwner);
+}
+
+Status MakeDirectoriesOf(const ClusterConfig& config, const RegionConfig& region,
+                         const std::string& from) {
+  ClusterConfig unfinished = config;
+  unfinished.regions.push_back(region);
+  unfinished.data = config.DirectoryOf(region) + ".making";
+  std::error_code failed;
+  std::filesystem::remove_all(unfinished.data, failed);
+  RETURN_IF_ERROR(FormatRegionDirectories(unfinished, region));
+  RETURN_IF_ERROR(router::AskForBootstrap(unfinished.DirectoryOf(region), from));
+  const std::string dir = config.DirectoryOf(region);
+  std::filesystem::remove_all(dir, failed);  // empty, or of an addition that ended early
+  if (!failed) std::filesystem::rename(unfinished.DirectoryOf(region), dir, failed);
+  if (failed) return Status::Io(fmt::format("cannot make {}: {}", dir, failed.message()));
+  std::filesystem::remove_all(unfinished.data, failed);
+  return core::SyncDirectory(config.data);
+}
+
+}  // namespace
+
+Status MakeRegionDirectories(const ClusterConfig& config, const RegionConfig& region,
+                             const std::string& from) {
+  const std::string dir = config.DirectoryOf(region);
+  if (core::Exists(dir)) {
+    return Status::BadRequest(fmt::format("there is {} already; nothing was made", dir));
+  }
+  return MakeDirectoriesOf(config, region, from);
+}
+
+// Only its table is added: what people wrote into the file stays.
+Status MakeRegion(const ClusterConfig& config, const RegionConfig& region,
+                  const std::string& from) {
+  RETURN_IF_ERROR(MakeDirectoriesOf(config, region, from));
+  ASSIGN_OR_RETURN(const std::string text, core::ReadFile(config.file));
+  return WriteConfig(config, text + TablesOf(config, {region}));
+}
+
+Status ReplaceRegion(const ClusterConfig& config, const RegionConfig& dead,
+                     const RegionConfig& renamed, const RegionConfig& region,
+                     const std::string& from) {
+  const auto at = std::find_if(config.regions.begin(), config.regions.end(), [&](const auto& one) {
+    return one.incarnation == dead.incarnation;
+  });
+  ClusterConfig next = config;
+  next.regions[static_cast<size_t>(at - config.regions.begin())] = renamed;
+  ASSIGN_OR_RETURN(std::string text, core::ReadFile(config.file));
+  const auto [begin, end] = PlaceOfRegion(text, static_cast<size_t>(at - config.regions.begin()));
+  if (begin == std::string::npos) {
+    return Status::BadRequest(
+        fmt::format("{} has no table [[region]] for {}", config.file, dead.name));
+  }
+  // The new one in its place: what is asked of any region is asked of the first.
+  text.replace(begin, end - begin, TablesOf(config, {region}));
+  text += TablesOf(config, {renamed});
+  // Before anything is made, or removed to make room.
+  RETURN_IF_ERROR(core::ParseClusterConfig(text, config.file).status());
+  RETURN_IF_ERROR(MakeDirectoriesOf(next, region, from));
+  return WriteConfig(config, text);
+}
+
+}  // namespace homeport::cli

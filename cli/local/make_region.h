@@ -1,0 +1,40 @@
+// MakeRegion: one region more in a cluster on this machine: a number of its own, its directories,
+// and its place in cluster.toml. It begins with what another region has (docs/bootstrap.md).
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "core/config/config.h"
+#include "core/io/files.h"
+#include "core/status.h"
+
+namespace homeport::cli {
+
+// One command at a time changes the regions of a cluster on this machine: held from before its
+// configuration is read until it is written. Waits for who has it; nullptr: the cluster is not up
+// here.
+core::Result<std::unique_ptr<core::DirectoryLock>> AwaitTurn(const std::string& data);
+
+// An incarnation that nobody ever had, from the coordination store. It leaves a number out above
+// those of `config`, so that names stay where they are.
+core::Result<core::Incarnation> ClaimRegionNumber(const core::ClusterConfig& config,
+                                                  const std::string& region);
+// Makes the directories, at once by a rename, then writes the region into the configuration: that
+// makes it one. What stood there of an addition that ended in between is replaced. `from`: the
+// region that it begins with.
+core::Status MakeRegion(const core::ClusterConfig& config, const core::RegionConfig& region,
+                        const std::string& from);
+
+// Only the directories of a region that `config` names already: for one on machines of its own.
+// kBadRequest when there is something in its place.
+core::Status MakeRegionDirectories(const core::ClusterConfig& config,
+                                   const core::RegionConfig& region, const std::string& from);
+
+// The same as MakeRegion where a dead region was: that one has the name and addresses of `renamed`
+// from now on.
+core::Status ReplaceRegion(const core::ClusterConfig& config, const core::RegionConfig& dead,
+                           const core::RegionConfig& renamed, const core::RegionConfig& region,
+                           const std::string& from);
+
+}  // namespace homeport::cli

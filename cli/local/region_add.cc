@@ -1,0 +1,226 @@
+// homeport region add: one more region in a cluster on this machine, while it runs
+// (docs/bootstrap.md).
+//
+// This command makes the region's directories and writes it into cluster.toml. All else is done by
+// the supervisor and the daemons; the command only looks on.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "cli/common/journal.h"
+#include "cli/common/verbs.h"
+#include "cli/local/make_cluster.h"
+#include "cli/local/make_region.h"
+#include "cli/local/region_ready.h"
+#include "cli/local/up_state.h"
+#include "core/io/files.h"
+#include "daemon/bootstrap/bootstrap.h"
+
+namespace homeport::cli {
+namespace {
+
+using core::Incarnation;
+using core::RegionConfig;
+
+constexpr const char* kVerb = "region add";
+constexpr std::chrono::seconds kSourceTimeout{5};
+
+struct Options {
+  std::string region;
+  std::string from;
+  uint16_t groups = 1;
+  uint16_t base_port = 0;
+  int wait_s = 24 * 3600;
+};
+
+// ---- before anything is changed
+
+Status CheckCluster(const ClusterConfig& config, const Options& options) {
+  RETURN_IF_ERROR(CheckRegionName(options.region));
+  if (config.regions.size() == core::kRegionsMax) {
+    return Status::BadRequest(
+        fmt::format("the cluster has {} regions, and no more may be", core::kRegionsMax));
+  }
+  if (options.groups == 0 || options.groups > core::kGroupsPerRegionMax) {
+    return Status::BadRequest(fmt::format("--groups {}: expected a number from 1 to {}",
+                                          options.groups, core::kGroupsPerRegionMax));
+  }
+  if (config.coordination.kind == core::CoordinationKind::kNone) {
+    return Status::Refused(fmt::format(
+        "the cluster has no coordination store, which gives a new region its number: add "
+        "[coordination] to {} first (docs/operations.md)",
+        config.file));
+  }
+  if (!IsUp(config.data)) {
+    return Status::Unavailable(fmt::format(
+        "the cluster in {0} is not up, or not on this machine: `homeport up --data {0} --detach` "
+        "first",
+        config.data));
+  }
+  const std::string dir = config.data + '/' + options.region;
+  // Of an addition that ended before the region was one.
+  if (!core::Exists(dir) || router::IsBootstrapping(dir)) return {};
+  ASSIGN_OR_RETURN(const auto names, core::ListDirectory(dir));
+  if (names.empty()) return {};
+  return Status::BadRequest(
+      fmt::format("{} is not empty (it has {}): remove it, or choose another name", dir, names[0]));
+}
+
+Result<std::string> ChooseSource(const Connection& connection, const Options& options) {
+  if (!options.from.empty()) {
+    RETURN_IF_ERROR(CheckRegion(connection.config, options.from));
+    RETURN_IF_ERROR(CheckSource(*connection.client, options.from));
+    return options.from;
+  }
+  Status why;
+  for (const RegionConfig& region : connection.config.regions) {
+    why = CheckSource(*connection.client, region.name);
+    if (why.ok()) return region.name;
+  }
+  return Status(why.code(), "no region can give its snapshot: " + why.message());
+}
+
+void PrintAdded(const Globals& globals, const RegionConfig& region, const std::string& from,
+                double seconds, uint64_t journal) {
+  if (globals.format == Format::kJson) {
+    return PrintJson({{"region", region.name},
+                      {"incarnation", region.incarnation.value()},
+                      {"from", from},
+                      {"gateway", region.gateway},
+                      {"api", region.api},
+                      {"http", region.http},
+                      {"seconds", seconds},
+                      {"journal", journal}});
+  }
+  Table table({"REGION", "INCARNATION", "FROM", "GATEWAY", "SECONDS", "JOURNAL"});
+  table.Add({region.name, std::to_string(region.incarnation.value()), from, region.gateway,
+             fmt::format("{:.1f}", seconds), std::to_string(journal)});
+  table.Print();
+}
+
+// The region, as it stands in the configuration when this returns. `record`: in the journal, of who
+// adds it already.
+Result<RegionConfig> AddOrFind(const Connection& connection, const Options& options,
+                               std::string* from, uint64_t* record) {
+  const ClusterConfig& config = connection.config;
+  if (const RegionConfig* known = config.FindRegion(options.region)) {
+    if (!router::IsBootstrapping(config.DirectoryOf(*known))) {
+      return Status::BadRequest(
+          fmt::format("there is a region {} already; choose another name", known->name));
+    }
+    const auto begun = FindRunning(*connection.client, "add", *known);
+    if (begun) *record = begun->id;
+    Say(fmt::format("{} is being added already{}; this looks on", known->name,
+                    begun ? ", " + ByWhom(*begun) : ""));
+    return *known;
+  }
+  RETURN_IF_ERROR(CheckCluster(config, options));
+  ASSIGN_OR_RETURN(*from, ChooseSource(connection, options));
+  uint16_t base_port = options.base_port;
+  if (base_port == 0) {
+    ASSIGN_OR_RETURN(base_port, FindFreePorts(PortsPerRegion(options.groups)));
+  }
+  ASSIGN_OR_RETURN(const Incarnation number, ClaimRegionNumber(config, options.region));
+  int port = base_port;
+  const RegionConfig region = NewRegion(options.region, number, options.groups, &port);
+  RETURN_IF_ERROR(MakeRegion(config, region, *from));
+  if (!config.paths.empty()) {
+    Say(fmt::format("{} has no [[path]]: it and the others see one another directly", region.name));
+  }
+  return region;
+}
+
+int Add(const Globals& globals, const Options& options) {
+  const auto begun = std::chrono::steady_clock::now();
+  const auto config = LoadCluster(globals);
+  if (!config.ok()) return PrintError(kVerb, config.status());
+  auto turn = AwaitTurn(config->data);
+  if (!turn.ok()) return PrintError(kVerb, turn.status());
+  const auto connection = ConnectCluster(globals, kSourceTimeout);
+  if (!connection.ok()) return PrintError(kVerb, connection.status());
+  std::string from;
+  uint64_t record = 0;
+  const auto region = AddOrFind(*connection, options, &from, &record);
+  if (!region.ok()) return PrintError(kVerb, region.status());
+  Journal journal(connection->client.get(), "add",
+                  from.empty() ? region->name : fmt::format("{} --from {}", region->name, from),
+                  region->incarnation, record);
+  journal.Begin();
+  turn->reset();  // who comes next finds the record
+  Say(
+      fmt::format("{} is a region of {} now; the daemons of the others are started again, one "
+                  "after the other",
+                  region->name, connection->config.file));
+  const Status ready = AwaitRegionReady(*region, options.wait_s);
+  journal.End(ready.ok() ? core::JournalState::kDone : core::JournalState::kFailed, {},
+              ready.ok() ? std::vector<std::string>() : std::vector{ready.message()});
+  if (!ready.ok()) {
+    return PrintError(kVerb, ready, "it goes on by itself; the same command looks on");
+  }
+  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begun;
+  PrintAdded(globals, *region, from, took.count(), journal.number());
+  Say(
+      fmt::format("users can be created there (--home {0}) and moved there (`homeport user migrate "
+                  "NAME --to {0}`); `homeport verify` compares it with the others",
+                  region->name));
+  return kExitOk;
+}
+
+// ---- on a machine of its own
+
+int Make(const Globals& globals, const Options& options) {
+  constexpr const char* kMake = "region make";
+  const auto config = LoadCluster(globals);
+  if (!config.ok()) return PrintError(kMake, config.status());
+  for (const std::string& name : {options.region, options.from}) {
+    if (Status bad = CheckRegion(*config, name); !bad.ok()) return PrintError(kMake, bad);
+  }
+  if (options.region == options.from) {
+    return PrintError(kMake, Status::BadRequest("a region does not begin with its own rows"));
+  }
+  const RegionConfig& region = *config->FindRegion(options.region);
+  const Status made = MakeRegionDirectories(*config, region, options.from);
+  if (!made.ok()) return PrintError(kMake, made);
+  const std::string dir = config->DirectoryOf(region);
+  if (globals.format == Format::kJson) {
+    PrintJson({{"region", region.name}, {"from", options.from}, {"directory", dir}});
+  } else {
+    PrintLine(dir);
+  }
+  Say(fmt::format("made; `homeportd --config {} --region {}` begins with what {} has", config->file,
+                  region.name, options.from));
+  return kExitOk;
+}
+
+}  // namespace
+
+void AddRegionMake(CommandLine& line, CLI::App* region) {
+  const Globals& globals = line.globals;
+  const auto options = std::make_shared<Options>();
+  CLI::App* make = line.Add(region, "make", "Make the directories of a new region on its machine",
+                            [&globals, options] { return Make(globals, *options); });
+  make->add_option("region", options->region, "As cluster.toml names it")
+      ->required()
+      ->type_name("NAME");
+  make->add_option("--from", options->from, "The region whose snapshot it begins with")
+      ->required()
+      ->type_name("REGION");
+}
+
+void AddRegionAdd(CommandLine& line, CLI::App* region) {
+  const Globals& globals = line.globals;
+  const auto options = std::make_shared<Options>();
+  CLI::App* add = line.Add(region, "add", "Add a region to a running cluster of this machine",
+                           [&globals, options] { return Add(globals, *options); });
+  add->add_option("region", options->region, "Its name")->required()->type_name("NAME");
+  add->add_option("--from", options->from,
+                  "The region whose snapshot it begins with; without it the first that is ready")
+      ->type_name("REGION");
+  add->add_option("--groups", options->groups, "Groups of three replicas")->capture_default_str();
+  add->add_option("--base-port", options->base_port,
+                  "First of 9 ports, and 6 for each group more; 0 finds free ones");
+  add->add_option("--wait", options->wait_s, "Seconds to look on")->capture_default_str();
+}
+
+}  // namespace homeport::cli

@@ -1,0 +1,99 @@
+// homeport region kill | start: a whole region of a cluster on this machine dies and stays dead, as
+// if its building had lost its power; to see what the others do.
+#include <fmt/format.h>
+#include <signal.h>
+
+#include <chrono>
+#include <thread>
+
+#include "cli/common/verbs.h"
+#include "cli/local/up_state.h"
+
+namespace homeport::cli {
+namespace {
+
+constexpr std::chrono::seconds kWithin{10};
+constexpr std::chrono::milliseconds kLookEvery{20};
+
+Result<std::vector<UpProcess>> ProcessesOf(const ClusterConfig& config, const std::string& region) {
+  RETURN_IF_ERROR(CheckRegion(config, region));
+  if (!IsUp(config.data)) {
+    return Status::BadRequest(fmt::format(
+        "no cluster is up in {} on this machine: `homeport up` starts one", config.data));
+  }
+  ASSIGN_OR_RETURN(const auto state, ReadUpState(config.data));
+  std::vector<UpProcess> processes;
+  if (!state) return processes;
+  for (const UpProcess& process : state->processes) {
+    if (process.region == region) processes.push_back(process);
+  }
+  return processes;
+}
+
+// Until none of them runs, or all do. The supervisor may just have started one again.
+Result<size_t> Await(const ClusterConfig& config, const std::string& region, bool killed) {
+  const auto end = std::chrono::steady_clock::now() + kWithin;
+  while (true) {
+    ASSIGN_OR_RETURN(const auto processes, ProcessesOf(config, region));
+    size_t wrong = 0;
+    for (const UpProcess& process : processes) {
+      if ((process.pid != 0) != killed) continue;
+      ++wrong;
+      if (killed) ::kill(process.pid, SIGKILL);
+    }
+    if (wrong == 0) return processes.size();
+    if (std::chrono::steady_clock::now() > end) {
+      return Status::Unavailable(fmt::format("{} processes of {} {}", wrong, region,
+                                             killed ? "do not end"
+                                                    : "do not start; what was started with "
+                                                      "--no-restart only the next `up` starts"));
+    }
+    std::this_thread::sleep_for(kLookEvery);
+  }
+}
+
+int SetRegion(const Globals& globals, const std::string& region, bool killed) {
+  const char* const verb = killed ? "region kill" : "region start";
+  const auto config = LoadCluster(globals);
+  if (!config.ok()) return PrintError(verb, config.status());
+  if (const auto known = ProcessesOf(*config, region); !known.ok()) {
+    return PrintError(verb, known.status());
+  }
+  if (const Status set = SetKilled(config->data, region, killed); !set.ok()) {
+    return PrintError(verb, set);
+  }
+  const auto processes = Await(*config, region, killed);
+  if (!processes.ok()) return PrintError(verb, processes.status());
+  if (globals.format == Format::kJson) {
+    PrintJson({{"region", region}, {"killed", killed}, {"processes", *processes}});
+  } else {
+    PrintLine(fmt::format("{}: {} processes {}", region, *processes,
+                          killed ? "were killed, and stay dead" : "run"));
+  }
+  if (killed) {
+    Say(
+        fmt::format("`homeport region failover plan {0} --to REGION` is the next step if it does "
+                    "not come back; `homeport region start {0}` brings it back",
+                    region));
+  }
+  return kExitOk;
+}
+
+}  // namespace
+
+void AddRegionKill(CommandLine& line, CLI::App* noun) {
+  const auto region = std::make_shared<std::string>();
+  const auto add = [&](const char* verb, const char* help, bool killed) {
+    line.Add(noun, verb, help,
+             [&globals = line.globals, region, killed] {
+               return SetRegion(globals, *region, killed);
+             })
+        ->add_option("region", *region)
+        ->required()
+        ->type_name("REGION");
+  };
+  add("kill", "Kill all its processes on this machine, and leave them dead", true);
+  add("start", "Start them again", false);
+}
+
+}  // namespace homeport::cli

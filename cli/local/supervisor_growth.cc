@@ -1,0 +1,109 @@
+// Supervisor: regions that are added while it runs. The configuration is the one truth: who adds a
+// region writes it there, and may die then (docs/bootstrap.md).
+#include <signal.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "cli/common/http_get.h"
+#include "cli/local/supervisor.h"
+#include "core/io/log.h"
+
+namespace homeport::cli {
+namespace {
+
+constexpr std::chrono::milliseconds kProbeTimeout{300};
+// Then the next region is started again all the same: this one may not have been ready before.
+constexpr std::chrono::seconds kReadyWithin{60};
+constexpr std::chrono::seconds kEndsWithin{10};
+
+}  // namespace
+
+void Supervisor::Grow() {
+  const auto text = core::ReadFile(options_.config.file);
+  if (text.ok() && *text != config_text_) {
+    config_text_ = *text;
+    TakeNewRegions(*text);
+  }
+  RenewNext();
+}
+
+void Supervisor::TakeNewRegions(const std::string& text) {
+  auto config = core::ParseClusterConfig(text, options_.config.file);
+  if (!config.ok()) {
+    core::LogWarn("config_not_read", {{"why", config.status().message()}});
+    return;
+  }
+  std::vector<core::RegionConfig> added;
+  std::deque<std::string> known;
+  for (const core::RegionConfig& region : config->regions) {
+    const core::RegionConfig* before = options_.config.FindRegion(region.incarnation);
+    if (before == nullptr || before->name != region.name) {
+      added.push_back(region);
+    } else {
+      known.push_back(region.name);
+    }
+  }
+  if (added.empty()) return;
+  EndRenamed(*config);
+  options_.config = std::move(config).value();
+  const size_t before = children_.size();
+  for (const core::RegionConfig& region : added) {
+    core::LogInfo("region_added", {{"region", region.name}});
+    PlanRegion(region);
+  }
+  for (size_t i = before; i < children_.size(); ++i) Start(children_[i]);
+  grown_at_ = Clock::now();
+  renew_ = std::move(known);
+  renew_asked_ = {};
+  Save();
+}
+
+// Their ports and names are wanted by others.
+void Supervisor::EndRenamed(const core::ClusterConfig& next) {
+  const auto is_renamed = [&](const Child& child) {
+    const core::RegionConfig* before = options_.config.FindRegion(child.state.region);
+    if (before == nullptr) return false;
+    const core::RegionConfig* after = next.FindRegion(before->incarnation);
+    return after == nullptr || after->name != before->name;
+  };
+  StopThose(is_renamed);
+  std::erase_if(children_, is_renamed);
+}
+
+void Supervisor::RenewNext() {
+  if (renew_.empty()) return;
+  const auto daemon = std::find_if(children_.begin(), children_.end(), [&](const Child& child) {
+    return child.state.region == renew_.front() &&
+           (child.state.role == "region" || child.state.role == "all");
+  });
+  const auto done = [&] {
+    renew_.pop_front();
+    renew_asked_ = {};
+  };
+  if (daemon == children_.end()) return done();
+  const auto now = Clock::now();
+  const bool was_asked = renew_asked_ != Clock::time_point();
+  if (daemon->started >= grown_at_) {
+    const bool is_ready =
+        std::all_of(daemon->http.begin(), daemon->http.end(), [](const std::string& address) {
+          const auto answer = HttpGet(address, "/readyz", kProbeTimeout);
+          return answer.ok() && answer->code == 200;
+        });
+    if (is_ready || now - daemon->started > kReadyWithin) done();
+  } else if (daemon->state.pid == 0) {
+    // Dead by itself, it knows all regions when it is started again; by us, it is now.
+    if (!was_asked) return done();
+    ++daemon->state.restarts;
+    Start(*daemon);
+    Save();
+  } else if (!was_asked) {
+    core::LogInfo("region_renewed", {{"region", renew_.front()}});
+    ::kill(daemon->state.pid, SIGTERM);
+    renew_asked_ = now;
+  } else if (now - renew_asked_ > kEndsWithin) {
+    ::kill(daemon->state.pid, SIGKILL);
+  }
+}
+
+}  // namespace homeport::cli

@@ -1,0 +1,109 @@
+#include <fmt/format.h>
+
+#include "core/messaging/evaluate/evaluator_impl.h"
+
+namespace homeport::core {
+
+// Messages from user to user.
+
+// Refuses what is known here to be impossible; what is not known is decided where `to` lives.
+Status Evaluator::Impl::CheckReceiver(const SendMessage& command, const Residence& to) {
+  if (to.at.home == Incarnation()) {
+    return Status::BadRequest(fmt::format("{} is no uin", command.to.value()));
+  }
+  if (to.at.known && (to.kind == AccountKind::kGroup) != command.to_group) {
+    return Status::BadRequest(
+        fmt::format("account {} is a {}", command.to.value(), command.to_group ? "user" : "group"));
+  }
+  if (IsHandlePartition(command.to)) {
+    return Status::BadRequest(fmt::format("{} is no user and no group", command.to.value()));
+  }
+  if (command.to_group) {
+    const bool may =
+        to.owner == Uin() ||
+        view.FindLive(MemberKey(ShardOf(command.to, options.shards), command.to, command.from))
+            .has_value();
+    return may ? Status() : Status::Refused("only members post to this group");
+  }
+  if (Blocks(command.to, command.from)) return Status::Refused("the receiver blocks the sender");
+  return {};
+}
+
+Version Evaluator::Impl::PutSent(const Message& message, Uin to) {
+  const Uin user = message.sender;
+  const Stamp place{view.ResidenceOf(user).at.epoch, Version(++view.InboxVersionOf(user))};
+  InboxItem item{message, {}, 0, now_ms()};
+  item.to = to;
+  // Evaluation reads it only once it is applied, so it goes past the view.
+  draft->Put(InboxKey(shard(), user, place), place, EncodeInboxItem(item));
+  return place.version;
+}
+
+void Evaluator::Impl::SendBack(Intent intent) {
+  if (intent.kind != IntentKind::kRecall) intent.kind = IntentKind::kAccepted;
+  intent.to_sender = false;
+  const Uin sender = intent.message.sender;
+  SendTo(sender, std::move(intent));
+}
+
+Uin Evaluator::Impl::SentTo(Uin user, const Message& message) {
+  if (message.sender != user) return {};
+  const auto sent = FindRemembered(RememberedKeyOf(user, kSentByOwner, message.client_message));
+  return sent.has_value() && sent->to != user ? sent->to : Uin();
+}
+
+CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
+  if (command.body.size() > kBodyBytesMax) {
+    return Refused(Status::TooLarge(
+        kBodyBytesMax, fmt::format("a message body has at most {} bytes, this one has {}",
+                                   kBodyBytesMax, command.body.size())));
+  }
+  if (Status bad = CheckServed(command.from, AccountKind::kUser, "user"); !bad.ok()) {
+    return Refused(std::move(bad));
+  }
+  CommandResult result;
+  std::string key = RememberedKeyOf(command.from, kSentByOwner, command.client_message);
+  if (const auto first = FindRemembered(key); first.has_value()) {
+    result.message = first->message;
+    return result;
+  }
+  const Residence to = view.ResidenceOf(command.to);
+  if (Status bad = CheckReceiver(command, to); !bad.ok()) return Refused(std::move(bad));
+
+  const MastershipEpoch epoch = view.ResidenceOf(command.from).at.epoch;
+  result.message = MessageId(NewId());
+  result.changed = true;
+  Intent intent;
+  intent.kind = command.to_group ? IntentKind::kPost : IntentKind::kDeliver;
+  intent.message = {result.message, command.from, command.client_message,
+                    now_ms(),       command.body, epoch};
+  Remembered sent{result.message, now_ms(), 0, command.to};
+  // Also for one device alone: it may not be what this was sent from, and others may follow it.
+  if (!view.CountersOf(command.from).devices.empty()) {
+    sent.to_sender = intent.to_sender = command.to_group;
+    const bool to_itself = command.to == command.from;  // it is delivered there
+    if (!command.to_group && !to_itself) {
+      sent.inbox_version = PutSent(intent.message, command.to).value();
+    }
+  }
+  Put(key, {epoch, kFirst}, EncodeRemembered(sent));
+  SendTo(command.to, to.at, std::move(intent));
+  return result;
+}
+
+void Evaluator::Impl::DeliverToUser(Uin user, const Residence& residence, const Message& message,
+                                    bool accepted) {
+  std::string key = RememberedKeyOf(user, message.sender, message.client_message);
+  if (view.FindLive(key).has_value()) return;
+  // Accepted by a home that did not know yet.
+  if (!accepted && Blocks(user, message.sender)) return;
+  const MastershipEpoch epoch = residence.at.epoch;
+  const Stamp stamp{epoch, Version(++view.InboxVersionOf(user))};
+  InboxItem item{message, {}, 0, now_ms()};
+  item.to = SentTo(user, message);
+  // Evaluation reads it only once it is applied, so it goes past the view.
+  draft->Put(InboxKey(shard(), user, stamp), stamp, EncodeInboxItem(item));
+  Put(key, {epoch, kFirst}, EncodeRemembered({message.id, now_ms(), 0, {}, stamp.version.value()}));
+}
+
+}  // namespace homeport::core

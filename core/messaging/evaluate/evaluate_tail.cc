@@ -1,0 +1,592 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "core/messaging/evaluate/evaluator_impl.h"
+#include "core/messaging/failover/conflicts.h"
+#include "core/messaging/failover/missed.h"
+#include "core/messaging/failover/released_names.h"
+#include "core/messaging/failover/tail_entry.h"
+#include "core/messaging/model/executed.h"
+#include "core/messaging/model/group_places.h"
+
+namespace homeport::core {
+
+// What a dead region had beyond the cut of its takeover (docs/return.md): its heir reads it entry
+// by entry, and each user's and group's home decides what becomes of it.
+
+namespace {
+
+// The clocks of two regions are not further apart.
+constexpr int64_t kClocksApartMs = 60'000;
+// A step of what a member has missed ends after so many messages, or when the entry is so large.
+constexpr uint64_t kMissedPerStepMax = 1000;
+constexpr uint64_t kMissedEntryBytesMax = 1 << 20;
+
+// What people see of an account; the rest says where it lives.
+bool ShowsTheSame(const AccountInfo& a, const AccountInfo& b) {
+  return a.fields == b.fields && a.owner == b.owner && a.title == b.title && a.closed == b.closed;
+}
+
+// The row's own time, if it has one: an entry that was restated is younger than what it says.
+int64_t WrittenAtMs(const TailRow& row, const TailNews& news) {
+  if (row.deleted && row.value.size() == sizeof(uint64_t)) {
+    return static_cast<int64_t>(DecodeNumber(row.value));
+  }
+  const bool is_record = TableOf(row.key) == Table::kRecord && !row.deleted;
+  const auto record = is_record ? DecodeRecord(row.value) : std::nullopt;
+  return record.has_value() ? record->changed_at_ms : news.written_at.count();
+}
+
+// The first place behind `after` that may have a message: places leap with each takeover. Only
+// those of the last one may be drafted and not stored yet.
+uint64_t NextPlace(DraftedView& view, ShardId shard, Uin group, uint64_t after) {
+  const auto takeover = static_cast<uint32_t>(TakeoverOfPlace(view.GroupSeqOf(group)));
+  if (after >= LastPlaceBefore(takeover)) return after + 1;
+  uint64_t next = LastPlaceBefore(takeover) + 1;
+  view.store().Scan(GroupMessageKey(shard, group, after + 1), GroupMessageKey(shard, group, next),
+                    [&](std::string_view key, std::string_view) {
+                      next = PlaceOfGroupMessageKey(key).group_seq;
+                      return false;
+                    });
+  return next;
+}
+
+}  // namespace
+
+// ---- at the heir
+
+Status Evaluator::Reconcile(StreamId tail, Seq seq, std::string_view payload) {
+  CHECK(impl_->draft.has_value(), "Reconcile needs an open entry");
+  if (!payload.empty()) RETURN_IF_ERROR(impl_->ReconcileEntry(tail, payload));
+  if (impl_->options.messaging.takeover_bug != PlantedTakeoverBug::kTailForgotten) {
+    impl_->draft->Reconciled(tail, seq);
+  }
+  return {};
+}
+
+Status Evaluator::Impl::ReconcileEntry(StreamId tail, std::string_view payload) {
+  const Takeover* const death = view.takeovers().DeathOf(tail.incarnation());
+  CHECK(death != nullptr, "only the dead have a tail", tail);
+  ASSIGN_OR_RETURN(TailEntry entry, ReadTailEntry(tail, death->number, payload));
+  for (TailRow& row : entry.rows) CopyRow(std::move(row), *death, entry.written_at);
+  for (auto& [owner, news] : entry.news) SendNews(owner, std::move(news));
+  for (AddressedIntent& sent : entry.intents) {
+    for (const Uin to : sent.target.users) SendTo(to, sent.intent);
+  }
+  return {};
+}
+
+void Evaluator::Impl::SendTo(Uin to, const HomeOf& at, Intent intent) {
+  draft->AddIntent(std::move(intent), {{at.home, ShardOf(to, options.shards), at.epoch, {to}}});
+}
+
+void Evaluator::Impl::SendNews(Uin owner, TailNews news) {
+  Intent intent;
+  intent.kind = IntentKind::kTail;
+  intent.tail = std::move(news);
+  SendTo(owner, std::move(intent));
+}
+
+// A row that only the dead region ever wrote, or one that binds an account's name.
+void Evaluator::Impl::CopyRow(TailRow row, const Takeover& death, WallMs written_at) {
+  const std::optional<Row> here = view.Find(row.key);
+  // What it ordered of regions was for then, and the journal tells it.
+  if (TableOf(row.key) == Table::kRegionState) return;
+  if (TableOf(row.key) == Table::kJournal) {
+    if (options.messaging.takeover_bug == PlantedTakeoverBug::kJournalLeft) return;
+    if (here.has_value() && here->stamp >= row.stamp) return;
+    if (row.deleted) return Delete(row.key, row.stamp);
+    return Put(row.key, row.stamp, row.value);
+  }
+  if (!here.has_value()) return Put(row.key, row.stamp, row.value);
+  const Uin bound = DecodeName(here->value).value_or(Uin());
+  const Uin wanted = DecodeName(row.value).value_or(Uin());
+  if (bound == wanted || wanted == Uin()) return;
+  SendNews(wanted, {death.number, written_at, {std::move(row)}, {}});
+}
+
+// ---- at the owner's home
+
+void Evaluator::Impl::LearnTail(Uin owner, const TailNews& news) {
+  // Whoever wrote it: a key that is none would end this process, and the next one.
+  const auto is_its = [&](const TailRow& row) {
+    const std::optional<Table> table = ReplicatedTableOf(row.key);
+    if (table == Table::kName) return true;  // of its own shard
+    return ReplicatedTableOf(row.key, shard()).has_value() && OwnerOfKey(row.key) == owner;
+  };
+  for (const TailRow& row : news.rows) {
+    if (is_its(row) && TableOf(row.key) == Table::kAccount) {
+      CreateFromTail(owner, row, news.takeover);
+    }
+  }
+  const Residence residence = view.ResidenceOf(owner);
+  if (!residence.at.known) return;
+  if (residence.inherited) RecordHome(owner, residence.at.epoch);
+  for (const Message& message : news.messages) SendFromTail(owner, message, news);
+  for (const TailRow& row : news.rows) {
+    if (is_its(row)) LearnRow(owner, row, news);
+  }
+}
+
+void Evaluator::Impl::CreateFromTail(Uin owner, const TailRow& row, uint32_t takeover) {
+  std::optional<AccountInfo> account = DecodeAccount(row.value);
+  if (row.deleted || !account.has_value() || account->uin != owner) return;
+  if (view.ResidenceOf(owner).at.known) return;
+  account->home = options.self;
+  account->adopted = true;
+  account->deps.clear();
+  account->changed = {};
+  const Uin first_member = account->owner;
+  if (!Create(std::move(*account)).status.ok()) return;
+  // What comes next of the tail changes these, and nobody else has.
+  NoteTaken(owner, row.key, {takeover, row.stamp, LastChangeOf(row.key)});
+  if (first_member == Uin()) return;
+  const std::string member = MemberKey(shard(), owner, first_member);
+  NoteTaken(owner, member, {takeover, {}, LastChangeOf(member)});
+}
+
+// Under its old id, so that it is the same message for whoever has it already. It was accepted:
+// what its receiver or its group has changed since does not undo that.
+void Evaluator::Impl::SendFromTail(Uin sender, const Message& message, const TailNews& news) {
+  std::string key = RememberedKeyOf(sender, kSentByOwner, message.client_message);
+  // Its client has sent it again, or another tail had it.
+  if (FindRemembered(key).has_value()) return;
+  std::optional<Remembered> remembered;
+  for (const TailRow& row : news.rows) {
+    if (row.key == key) remembered = DecodeRemembered(row.value);
+  }
+  if (!remembered.has_value()) return;
+  remembered->recalled = false;  // the row that says so comes next
+  const Uin to = remembered->to;
+  if (remembered->inbox_version != 0) remembered->inbox_version = PutSent(message, to).value();
+  Put(key, {view.ResidenceOf(sender).at.epoch, kFirst}, EncodeRemembered(*remembered));
+  Intent intent;
+  intent.kind = IntentKind::kAccepted;
+  intent.message = message;
+  intent.to_sender = remembered->to_sender;
+  SendTo(to, std::move(intent));
+}
+
+void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& news) {
+  switch (TableOf(row.key)) {
+    case Table::kRemembered:
+      return LearnRecall(owner, row);
+    case Table::kExecuted:
+      return LearnExecuted(owner, row);
+    case Table::kDevice:
+      return TakeDevice(owner, row, news);
+    case Table::kGroupMessage:
+      if (const auto missed = MissedOf(row)) SendMissed(owner, *missed, news);
+      return;
+    case Table::kOwnedHandles: {
+      const auto theirs = DecodeOwnedHandles(row.value).value_or(OwnedHandles());
+      const OwnedHandle* const claimed = theirs.ClaimedAt(row.stamp);
+      if (claimed != nullptr) LearnOwnClaim(owner, *claimed, news.takeover);
+      return;
+    }
+    case Table::kTaken:
+      if (row.key == ReleasedNamesKey(shard(), owner)) LearnOwnReleases(owner, row);
+      return;
+    case Table::kConversation:
+      if (const auto positions = DecodeConversation(row.value)) {
+        LearnPositions(owner, PeerOfKey(row.key), *positions);
+      }
+      return;
+    case Table::kContact: {
+      const auto contact = DecodeContact(row.value);
+      if (!contact.has_value()) return;
+      LearnHalves(owner, PeerOfKey(row.key), *contact);
+      if (contact->own_at != row.stamp) return;  // nothing else changed with it
+      break;
+    }
+    case Table::kAccount: {
+      const auto account = DecodeAccount(row.value);
+      if (!account.has_value() || account->changed != Stamp()) return;
+      break;
+    }
+    default:
+      break;
+  }
+  const PlantedTakeoverBug bug = options.messaging.takeover_bug;
+  const std::optional<Taken> before = FindTaken(owner, row.key);
+  const bool is_same_tail = before.has_value() && before->takeover == news.takeover;
+  if (is_same_tail && row.stamp < before->stamp) return;
+  const bool comes_again = is_same_tail && row.stamp == before->stamp;
+  // Whoever serves a user after a takeover writes with an epoch in it, or in a later one; and who
+  // had moved on from the dead region before, with one above the row's.
+  const Stamp last = LastChangeOf(row.key);
+  const bool is_free = IsUnchanged(last, row, news) || (is_same_tail && before->as == last) ||
+                       bug == PlantedTakeoverBug::kTailOverwrites;
+  // What could not be taken is tried again: it may have lacked a row that was restated since.
+  const bool was_refused =
+      is_same_tail && is_free &&
+      view.FindLive(ConflictKey(shard(), owner, row.key, news.takeover)).has_value();
+  if (comes_again && !was_refused) return;
+  const bool stands = StandsAlready(owner, row);
+  const bool is_taken = stands || (is_free && TakeRow(owner, row).ok());
+  if (!is_taken && !comes_again) AddConflict(owner, row, news);
+  if (is_taken && was_refused) DropConflict(owner, row, news);
+  if (is_taken && !stands && !row.deleted && TableOf(row.key) == Table::kMember) {
+    const int64_t joined_at_ms = DecodeMember(row.value).value_or(now_ms());
+    const Uin user = UserOfMemberKey(row.key);
+    const auto left_at = view.FindLive(LeftAtKey(shard(), owner, user));
+    const uint64_t after = std::max(LastPostedBefore(owner, joined_at_ms - kClocksApartMs),
+                                    left_at.has_value() ? DecodeNumber(*left_at) : 0);
+    SendMissed(owner, {user, joined_at_ms, after, view.GroupSeqOf(owner)}, news);
+  }
+  const Stamp as = LastChangeOf(row.key);
+  // As free as it was; but a later row is noted though it changes nothing: one between the two may
+  // still come, from another dead region.
+  if (is_taken && as.epoch.takeover < news.takeover && row.stamp <= as) return;
+  if (bug == PlantedTakeoverBug::kTakenForgotten) return;
+  NoteTaken(owner, row.key, {news.takeover, row.stamp, is_free ? as : Stamp()});
+}
+
+std::optional<Taken> Evaluator::Impl::FindTaken(Uin owner, const std::string& row) const {
+  const auto bytes = view.FindLive(TakenKey(shard(), owner, row));
+  return bytes.has_value() ? DecodeTaken(*bytes) : std::nullopt;
+}
+
+void Evaluator::Impl::NoteTaken(Uin owner, const std::string& row, const Taken& taken) {
+  PutNext(TakenKey(shard(), owner, row), owner, EncodeTaken(taken));
+}
+
+// The stamp under which the row got what stands there; Stamp(): there is none.
+Stamp Evaluator::Impl::LastChangeOf(const std::string& key) const {
+  const std::optional<Row> row = view.Find(key);
+  if (!row.has_value()) return {};
+  if (row->deleted) return row->stamp;
+  if (TableOf(key) == Table::kAccount) {
+    const auto account = DecodeAccount(row->value);
+    if (account.has_value() && account->changed != Stamp()) return account->changed;
+  }
+  if (TableOf(key) == Table::kContact) {
+    const auto contact = DecodeContact(row->value);
+    if (contact.has_value()) return contact->own_at;
+  }
+  return row->stamp;
+}
+
+bool Evaluator::Impl::StandsAlready(Uin owner, const TailRow& row) const {
+  const std::optional<std::string> here = view.FindLive(row.key);
+  if (row.deleted || !here.has_value()) return row.deleted && !here.has_value();
+  switch (TableOf(row.key)) {
+    case Table::kMember:
+      return true;
+    case Table::kRecord: {
+      const auto ours = DecodeRecord(*here);
+      const auto theirs = DecodeRecord(row.value);
+      return ours.has_value() && theirs.has_value() && ours->value == theirs->value;
+    }
+    case Table::kAccount: {
+      const auto ours = DecodeAccount(*here);
+      const auto theirs = DecodeAccount(row.value);
+      return ours.has_value() && theirs.has_value() && ShowsTheSame(*ours, *theirs);
+    }
+    case Table::kContact: {
+      const auto ours = FindContact(owner, PeerOfKey(row.key));
+      const auto theirs = DecodeContact(row.value);
+      return ours.has_value() && theirs.has_value() && ours->blocked == theirs->blocked &&
+             ours->remark == theirs->remark;
+    }
+    default:
+      return *here == row.value;
+  }
+}
+
+// Whatever stands there. Not ok when it cannot be, and nothing is changed.
+Status Evaluator::Impl::TakeRow(Uin owner, const TailRow& row) {
+  switch (TableOf(row.key)) {
+    case Table::kRecord: {
+      const auto record = DecodeRecord(row.value);
+      if (!row.deleted && !record.has_value()) break;
+      std::optional<std::string> value;
+      if (!row.deleted) value = record->value;
+      return ChangeRecord(owner, TableOfRecordKey(row.key), KeyOfRecordKey(row.key), value, {})
+          .status;
+    }
+    case Table::kMember:
+      return TakeMember(owner, UserOfMemberKey(row.key), !row.deleted);
+    case Table::kAccount:
+      return TakeAccount(row);
+    case Table::kContact: {
+      const auto theirs = DecodeContact(row.value);
+      if (row.deleted || !theirs.has_value()) break;
+      const Uin peer = PeerOfKey(row.key);
+      Contact contact = FindContact(owner, peer).value_or(Contact());
+      contact.blocked = theirs->blocked;
+      contact.remark = theirs->remark;
+      PutContact(owner, peer, std::move(contact), true);
+      return {};
+    }
+    default:
+      break;
+  }
+  return Status::Refused("what the dead region had of this cannot be put back");
+}
+
+Status Evaluator::Impl::TakeMember(Uin group, Uin user, bool joins) {
+  if (joins) {
+    bool changed = false;
+    RETURN_IF_ERROR(AddTo(group, user, &changed));
+    if (changed) PostEvent(group, user, {GroupEventKind::kJoined, {}, {}});
+    return {};
+  }
+  if (view.ResidenceOf(group).owner == user) {
+    return Status::Refused("the owner does not leave; transfer the group first");
+  }
+  PostEvent(group, user, {GroupEventKind::kLeft, {}, {}});
+  RemoveFrom(group, user);
+  PutNext(LeftAtKey(shard(), group, user), group, EncodeNumber(view.GroupSeqOf(group)));
+  return {};
+}
+
+std::optional<GroupMessage> Evaluator::Impl::FindPosted(Uin group, uint64_t group_seq) const {
+  const auto bytes = view.FindLive(GroupMessageKey(shard(), group, group_seq));
+  return bytes.has_value() ? DecodeGroupMessage(*bytes) : std::nullopt;
+}
+
+// Or an earlier place: what was taken back has the time of that.
+uint64_t Evaluator::Impl::LastPostedBefore(Uin group, int64_t at_ms) {
+  uint64_t low = view.CountersOf(group).floor.version.value();
+  uint64_t high = view.GroupSeqOf(group);
+  while (low < high) {
+    const uint64_t middle = high - (high - low) / 2;
+    const auto posted = FindPosted(group, NextPlace(view, shard(), group, middle - 1));
+    if (posted.has_value() && posted->at_ms < at_ms) {
+      low = middle;
+    } else {
+      high = middle - 1;
+    }
+  }
+  return low;
+}
+
+// The messages of a tail stand in the streams of their senders, and may have been read before the
+// group's own: who had joined when they were sent gets them now. One step of it.
+void Evaluator::Impl::SendMissed(Uin group, Missed missed, const TailNews& news) {
+  missed.through = std::min(missed.through, view.GroupSeqOf(group));
+  for (uint64_t looked_at = 0; missed.after < missed.through; ++looked_at) {
+    const bool is_full = looked_at > 0 && draft->bytes() >= kMissedEntryBytesMax;
+    if (is_full || looked_at == kMissedPerStepMax) {
+      return SendNews(group, {news.takeover, news.written_at, {RowOf(shard(), group, missed)}, {}});
+    }
+    missed.after = NextPlace(view, shard(), group, missed.after);
+    if (missed.after > missed.through) return;
+    const auto posted = FindPosted(group, missed.after);
+    if (!posted.has_value()) continue;
+    const Message& message = posted->message;
+    const bool is_news = posted->event.kind == GroupEventKind::kNone &&
+                         (message.sender != missed.user || posted->to_sender);
+    if (!is_news || message.sent_at_ms < missed.joined_at_ms) continue;
+    Intent fanout;
+    fanout.kind = IntentKind::kFanout;
+    fanout.group = group;
+    fanout.group_seq = missed.after;
+    fanout.again = true;
+    SendTo(missed.user, std::move(fanout));
+  }
+}
+
+Status Evaluator::Impl::TakeAccount(const TailRow& row) {
+  const std::optional<Row> here = view.Find(row.key);
+  std::optional<AccountInfo> ours = here.has_value() ? DecodeAccount(here->value) : std::nullopt;
+  const auto theirs = DecodeAccount(row.value);
+  if (!ours.has_value() || !theirs.has_value()) {
+    return Status::Refused("there is no such account");
+  }
+  const bool is_handed_on = ours->owner != theirs->owner && theirs->owner != Uin();
+  if (is_handed_on && !view.MembersOf(ours->uin).Contains(theirs->owner)) {
+    return Status::Refused("its owner of then is no member any more");
+  }
+  const AccountInfo before = *ours;
+  ours->fields = theirs->fields;
+  ours->owner = theirs->owner;
+  ours->title = theirs->title;
+  ours->closed = theirs->closed;
+  PutChanged(*ours);
+  if (before.kind != AccountKind::kGroup) return {};
+  const Uin group = before.uin;
+  if (before.title != ours->title) {
+    PostEvent(group, ours->owner, {GroupEventKind::kRenamed, {}, ours->title});
+  }
+  if (before.owner != ours->owner) {
+    PostEvent(group, before.owner, {GroupEventKind::kTransferred, ours->owner, {}});
+  }
+  if (before.closed != ours->closed) {
+    const auto kind = ours->closed ? GroupEventKind::kClosed : GroupEventKind::kOpened;
+    PostEvent(group, ours->owner, {kind, {}, {}});
+  }
+  return {};
+}
+
+Stamp Evaluator::Impl::NextStamp(const std::string& key, Uin owner) {
+  const std::optional<Row> row = view.Find(key);
+  return {view.ResidenceOf(owner).at.epoch, row.has_value() ? row->stamp.version + 1 : kFirst};
+}
+
+void Evaluator::Impl::PutNext(std::string key, Uin owner, std::string value) {
+  const Stamp stamp = NextStamp(key, owner);
+  Put(key, stamp, value);
+}
+
+void Evaluator::Impl::AddConflict(Uin owner, const TailRow& row, const TailNews& news) {
+  if (options.messaging.takeover_bug == PlantedTakeoverBug::kConflictDropped) return;
+  PutNext(
+      ConflictKey(shard(), owner, row.key, news.takeover), owner,
+      EncodeConflict({news.takeover, WrittenAtMs(row, news), row.deleted, row.value, row.stamp}));
+}
+
+void Evaluator::Impl::DropConflict(Uin owner, const TailRow& row, const TailNews& news) {
+  const std::string key = ConflictKey(shard(), owner, row.key, news.takeover);
+  Delete(key, NextStamp(key, owner));
+}
+
+// ---- what is never in conflict
+
+void Evaluator::Impl::LearnRecall(Uin sender, const TailRow& row) {
+  const auto theirs = DecodeRemembered(row.value);
+  const std::optional<Remembered> sent = FindRemembered(row.key);
+  if (!theirs.has_value() || !theirs->recalled || !sent.has_value() || sent->recalled) return;
+  if (sent->message != theirs->message) return;
+  TakeBack(sender, ClientMessageOfRememberedKey(row.key), *sent, row.stamp.epoch);
+}
+
+// A retry that comes only now gets its first answer; but of devices, whose numbers may be others'
+// now.
+void Evaluator::Impl::LearnExecuted(Uin owner, const TailRow& row) {
+  Executed all = DecodeExecuted(row.value).value_or(Executed());
+  const auto bytes = view.FindLive(row.key);
+  const Executed known =
+      bytes.has_value() ? DecodeExecuted(*bytes).value_or(Executed()) : Executed();
+  std::erase_if(all, [&](const ExecutedCommand& one) {
+    const auto is_same = [&](const ExecutedCommand& other) { return other.once == one.once; };
+    return one.device != DeviceNumber() || std::any_of(known.begin(), known.end(), is_same);
+  });
+  if (all.empty()) return;
+  // Those that were known to both come first: they are the oldest.
+  const auto theirs = DecodeExecuted(row.value).value_or(Executed());
+  const auto is_common = [&](const ExecutedCommand& one) {
+    return std::any_of(theirs.begin(), theirs.end(),
+                       [&](const ExecutedCommand& other) { return other.once == one.once; });
+  };
+  Executed merged;
+  std::copy_if(known.begin(), known.end(), std::back_inserter(merged), is_common);
+  merged.insert(merged.end(), all.begin(), all.end());
+  std::remove_copy_if(known.begin(), known.end(), std::back_inserter(merged), is_common);
+  if (merged.size() > kExecutedMax) {
+    merged.erase(merged.begin(), merged.end() - static_cast<ptrdiff_t>(kExecutedMax));
+  }
+  PutNext(row.key, owner, EncodeExecuted(merged));
+}
+
+// One that was removed is removed. One that was registered keeps its number, unless another has it,
+// or its install registered again.
+void Evaluator::Impl::TakeDevice(Uin user, const TailRow& row, const TailNews& news) {
+  const DeviceNumber number = DeviceOfKey(row.key);
+  Counters& counters = view.CountersOf(user);
+  const bool is_there = counters.Find(number) != nullptr;
+  const std::optional<Taken> before = FindTaken(user, row.key);
+  const Stamp last = LastChangeOf(row.key);
+  const bool is_free = IsUnchanged(last, row, news) || (before.has_value() && before->as == last);
+  if (row.deleted) {
+    if (!is_free) return;
+    // Also one that is not here: an older copy may still come, from another dead region.
+    std::erase_if(Count(user).devices, [&](const auto& one) { return one.number == number; });
+    return Delete(row.key, {view.ResidenceOf(user).at.epoch, NextAccountVersion(user)});
+  }
+  if (!is_free) return;  // it was removed since
+  const auto device = DecodeDevice(row.value);
+  if (is_there || !device.has_value() || counters.devices.size() >= kDevicesMax) return;
+  for (const DevicePosition& one : counters.devices) {
+    const auto known = view.FindLive(DeviceKey(shard(), user, one.number));
+    const auto same = known.has_value() ? DecodeDevice(*known) : std::nullopt;
+    if (same.has_value() && same->install == device->install) return;
+  }
+  Counters& changed = Count(user);
+  const auto place = std::find_if(changed.devices.begin(), changed.devices.end(),
+                                  [&](const auto& one) { return one.number > number; });
+  changed.devices.insert(place, {number, news.written_at.count(), changed.floor});
+  changed.last_device = std::max(changed.last_device, number);
+  const Stamp as{view.ResidenceOf(user).at.epoch, NextAccountVersion(user)};
+  Put(row.key, as, row.value);
+  NoteTaken(user, row.key, {news.takeover, row.stamp, as});
+}
+
+// The newest half wins, as everywhere (contact.h).
+void Evaluator::Impl::LearnHalves(Uin user, Uin peer, const Contact& theirs) {
+  Contact contact = FindContact(user, peer).value_or(Contact());
+  const bool is_new = theirs.mine.at > contact.mine.at;
+  if (is_new) contact.mine = theirs.mine;
+  const bool hears = Learn(&contact, theirs.peers);
+  if (hears) contact.text = theirs.text;
+  if (is_new || hears) PutContact(user, peer, std::move(contact));
+}
+
+// Of all that its owner did with a name, wherever that was, the last counts: that with the highest
+// stamp. Claims do not tell, since clocks number them.
+void Evaluator::Impl::LearnOwnClaim(Uin owner, const OwnedHandle& claimed, uint32_t takeover) {
+  const auto released = FindReleased(view.FindLive(ReleasedNamesKey(shard(), owner)), claimed.name);
+  if (released.has_value() && released->at >= claimed.at) return;
+  OwnedHandles owned = HandlesOf(owner);
+  const auto same = std::find_if(owned.handles.begin(), owned.handles.end(),
+                                 [&](const OwnedHandle& one) { return one.name == claimed.name; });
+  if (same != owned.handles.end()) {
+    if (same->at >= claimed.at) return;
+    if (same->lost_to == Uin()) {
+      same->at = claimed.at;
+      return PutHandles(owner, owned);
+    }
+    owned.handles.erase(same);
+    NextAccountVersion(owner);  // its devices list it as lost
+  }
+  // Its partition may have asked after this claim in the meantime, here or at an heir that is dead
+  // by now, too, and was told that it is over.
+  const Claim claim =
+      std::max({static_cast<Claim>(now_ms()), owned.ended_through + 1, claimed.claim + 1});
+  owned.handles.push_back(
+      {claimed.name, claimed.spelled, claim, now_ms(), {}, takeover, claimed.at});
+  PutHandles(owner, owned);
+  // Which asks, if another claim came in between, or it gave this one up.
+  TellPartition({HandleTelling::kConfirm, claimed.name, claim, owner, claimed.spelled});
+}
+
+void Evaluator::Impl::LearnOwnReleases(Uin owner, const TailRow& row) {
+  // The claim may stand in another tail, which is read later.
+  PutNext(row.key, owner, WithOlder(view.FindLive(row.key), row.value));
+  const OwnedHandles owned = HandlesOf(owner);
+  for (const OwnedHandle& one : owned.handles) {
+    const auto released = FindReleased(row.value, one.name);
+    if (released.has_value() && released->at > one.at) GiveUp(owner, one, released->heir);
+  }
+}
+
+// ---- deciding
+
+CommandResult Evaluator::Impl::operator()(const ResolveConflict& command) {
+  const AccountKind kind = view.ResidenceOf(command.user).kind;
+  if (Status bad = CheckServed(command.user, kind, "account"); !bad.ok()) {
+    return Refused(std::move(bad));
+  }
+  std::string key = ConflictKey(shard(), command.user, command.row, command.takeover);
+  const std::optional<Row> row = view.Find(key);
+  CommandResult result;
+  if (!row.has_value() || row->deleted) return result;
+  const auto conflict = DecodeConflict(row->value);
+  if (!conflict.has_value() || conflict->stamp != command.stamp) {
+    return Refused(Status::Refused("the old value is another one by now: look at it again"));
+  }
+  if (command.keep_old) {
+    Status taken =
+        TakeRow(command.user, {command.row, conflict->stamp, conflict->deleted, conflict->value});
+    if (!taken.ok()) return Refused(std::move(taken));
+  }
+  Delete(key, {view.ResidenceOf(command.user).at.epoch, row->stamp.version + 1});
+  result.changed = true;
+  return result;
+}
+
+}  // namespace homeport::core

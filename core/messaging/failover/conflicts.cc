@@ -1,0 +1,107 @@
+#include "core/messaging/failover/conflicts.h"
+
+#include <xxhash.h>
+
+#include <utility>
+
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/row_codec.h"
+
+namespace homeport::core {
+
+std::string EncodeConflict(const Conflict& conflict) {
+  return Encode<wire::Conflict>([&](wire::Conflict::Builder out) {
+    out.setVersion(kRowVersion);
+    out.setTakeover(conflict.takeover);
+    out.setWrittenAtMs(conflict.written_at_ms);
+    out.setDeleted(conflict.deleted);
+    out.setValue(Data(conflict.value));
+    FillStamp(conflict.stamp, out.initStamp());
+  });
+}
+
+std::optional<Conflict> DecodeConflict(std::string_view bytes) {
+  return DecodeValue<wire::Conflict, Conflict>(bytes, [](auto in, Conflict* out) -> Status {
+    *out = {in.getTakeover(), in.getWrittenAtMs(), in.getDeleted(),
+            std::string(View(in.getValue())), ReadStamp(in.getStamp())};
+    return {};
+  });
+}
+
+std::string EncodeTaken(const Taken& taken) {
+  return Encode<wire::Taken>([&](wire::Taken::Builder out) {
+    out.setVersion(kRowVersion);
+    out.setTakeover(taken.takeover);
+    FillStamp(taken.stamp, out.initStamp());
+    FillStamp(taken.as, out.initAs());
+  });
+}
+
+std::optional<Taken> DecodeTaken(std::string_view bytes) {
+  return DecodeValue<wire::Taken, Taken>(bytes, [](auto in, Taken* out) -> Status {
+    *out = {in.getTakeover(), ReadStamp(in.getStamp()), ReadStamp(in.getAs())};
+    return {};
+  });
+}
+
+std::string EncodeListedConflict(const ListedConflict& conflict) {
+  return Encode<wire::ListedConflict>([&](wire::ListedConflict::Builder out) {
+    out.setVersion(kRowVersion);
+    out.setOwner(conflict.owner.value());
+    out.setRow(Data(conflict.row));
+    out.setOld(Data(EncodeConflict(conflict.old)));
+    if (!conflict.now.has_value()) return;
+    const Row& now = *conflict.now;
+    out.setNow(Data(EncodeRow(now.stamp, now.deleted, now.value)));
+  });
+}
+
+std::optional<ListedConflict> DecodeListedConflict(std::string_view bytes) {
+  return DecodeValue<wire::ListedConflict, ListedConflict>(
+      bytes, [](auto in, ListedConflict* out) -> Status {
+        out->owner = Uin(in.getOwner());
+        out->row = View(in.getRow());
+        auto old = DecodeConflict(View(in.getOld()));
+        if (!old.has_value()) return Status::BadRequest("a conflict without its old value");
+        out->old = std::move(*old);
+        if (in.getNow().size() > 0) out->now = DecodeRow(View(in.getNow()));
+        return {};
+      });
+}
+
+std::vector<ListedConflict> ListConflicts(const StoreView& store, uint16_t shards,
+                                          ConflictPlace after, std::optional<ConflictPlace>* next) {
+  std::vector<ListedConflict> conflicts;
+  next->reset();
+  uint64_t bytes = 0;
+  for (ShardId shard = after.shard; shard.value() < shards && !next->has_value(); ++shard) {
+    const std::string prefix = TablePrefix(shard, Table::kConflict);
+    const bool goes_on = shard == after.shard && after.key.starts_with(prefix);
+    std::string last = goes_on ? after.key : std::string();
+    store.Scan(
+        goes_on ? after.key + '\0' : prefix, PrefixEnd(prefix),
+        [&](std::string_view key, std::string_view value) {
+          if (conflicts.size() >= kConflictPageMax || bytes >= kConflictPageBytesMax) {
+            *next = {shard, last};
+            return false;
+          }
+          last = key;
+          const std::optional<Row> row = DecodeRow(value);
+          if (!row.has_value() || row->deleted) return true;
+          auto old = DecodeConflict(row->value);
+          if (!old.has_value()) return true;
+          std::string of(RowOfConflictKey(key));
+          std::optional<Row> now = ReadRow(store, of);
+          bytes += old->value.size() + (now.has_value() ? now->value.size() : 0);
+          conflicts.push_back({OwnerOfKey(key), std::move(of), std::move(*old), std::move(now)});
+          return true;
+        });
+  }
+  return conflicts;
+}
+
+uint64_t ConflictNumber(const ListedConflict& conflict) {
+  return XXH3_64bits_withSeed(conflict.row.data(), conflict.row.size(), conflict.old.takeover);
+}
+
+}  // namespace homeport::core

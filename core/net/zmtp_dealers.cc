@@ -1,0 +1,313 @@
+#include "core/net/zmtp_dealers.h"
+
+#include <arpa/inet.h>
+#include <fmt/format.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <deque>
+#include <future>
+#include <map>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "core/check.h"
+#include "core/io/clock.h"
+#include "core/net/listen_address.h"
+#include "core/net/zmtp_tcp.h"
+
+namespace homeport::core {
+namespace {
+
+using Link = ZmtpDealers::Link;
+
+constexpr size_t kReadBytes = 16 << 10;
+constexpr int kEventsPerLook = 64;
+constexpr Duration kResolvedLookedAtEvery = std::chrono::milliseconds(10);
+
+// One try to reach a peer, and all that is said if it succeeds.
+struct Connection {
+  Connection(int descriptor, Instant now, const ZmtpDealersOptions& options)
+      : fd(descriptor),
+        began(now),
+        session(options.message_bytes_max, options.frames_max, /*reserves=*/true,
+                ZmtpSession::Role::kDealer) {}
+  ~Connection() { ::close(fd); }
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
+
+  const int fd;
+  const Instant began;
+  ZmtpSession session;
+  SendQueue queue;
+  bool is_connected = false;
+  bool waits_for_room = true;  // the kernel takes no more, or nothing yet
+  bool is_deaf = false;        // nothing can be sent any more; what came is still to be read
+};
+
+struct Peer {
+  bool is_up() const { return connection.has_value() && connection->session.ready(); }
+  // When Flush has something to do for it, beside writing.
+  Instant due() const {
+    if (!connection.has_value()) return next_try.value_or(Instant());
+    if (is_up()) return Instant::max();
+    return connection->began +
+           (connection->is_connected ? ZmtpDealers::kGreetWithin : ZmtpDealers::kConnectWithin);
+  }
+
+  std::string endpoint;
+  HostAndPort where;
+  std::future<Result<sockaddr_in>> resolving;
+  std::optional<Connection> connection;
+  std::optional<Instant> next_try = Instant();  // nullopt: it has just gone down
+  Duration retry_after = ZmtpDealers::kRetryAfter;
+};
+
+bool IsAddress(const std::string& host) {
+  in_addr address;
+  return ::inet_pton(AF_INET, host.c_str(), &address) == 1;
+}
+
+// Not std::async, whose future waits for the thread when it is given up.
+std::future<Result<sockaddr_in>> ResolveInBackground(const HostAndPort& where) {
+  std::packaged_task<Result<sockaddr_in>()> task([where] { return Resolve(where); });
+  auto future = task.get_future();
+  std::thread(std::move(task)).detach();
+  return future;
+}
+
+}  // namespace
+
+struct ZmtpDealers::Impl {
+  explicit Impl(ZmtpDealersOptions with)
+      : options(with), events_of(OrDie(::epoll_create1(EPOLL_CLOEXEC), "epoll_create1")) {
+    pollable.fd = events_of;
+  }
+  ~Impl() {
+    for (auto& [link, peer] : peers) {
+      if (peer.is_up()) peer.connection->queue.WriteTo(peer.connection->fd);
+    }
+    ::close(events_of);
+  }
+
+  void Try(Instant now, Link link, Peer& peer);
+  void Open(Instant now, Link link, Peer& peer, const sockaddr_in& address);
+  void Close(Peer& peer) const;
+  void Look();
+  void Read(Link link, Peer& peer);
+  void Write(Link link, Connection& connection) const;
+  bool Watch(int change, Link link, const Connection& connection) const;
+
+  const ZmtpDealersOptions options;
+  const int events_of;
+  Pollable pollable;
+  std::map<Link, Peer> peers;
+  std::array<char, kReadBytes> buffer;
+  std::vector<ZmtpSession::Message> messages;  // while one connection is read
+  std::deque<std::pair<Link, Frames>> received;
+  bool has_looked = false;  // in this round of Receive
+  uint64_t malformed = 0;
+};
+
+// ---- connecting
+
+void ZmtpDealers::Impl::Try(Instant now, Link link, Peer& peer) {
+  std::optional<Result<sockaddr_in>> address;
+  if (IsAddress(peer.where.host)) {
+    address = Resolve(peer.where);
+  } else if (!peer.resolving.valid()) {
+    peer.resolving = ResolveInBackground(peer.where);
+  } else if (peer.resolving.wait_for(Duration(0)) == std::future_status::ready) {
+    address = peer.resolving.get();
+  }
+  if (!address.has_value()) {
+    peer.next_try = now + kResolvedLookedAtEvery;
+    return;
+  }
+  peer.next_try.reset();
+  if (address->ok()) Open(now, link, peer, **address);
+}
+
+void ZmtpDealers::Impl::Open(Instant now, Link link, Peer& peer, const sockaddr_in& address) {
+  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (fd < 0) return;  // perhaps one is left the next time
+  Connection& connection = peer.connection.emplace(fd, now, options);
+  connection.queue.Add(ZmtpSession::Greeting());
+  SetTcpOptions(fd);
+  const int failed = ::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address);
+  if ((failed != 0 && errno != EINPROGRESS) || !Watch(EPOLL_CTL_ADD, link, connection)) Close(peer);
+}
+
+void ZmtpDealers::Impl::Close(Peer& peer) const {
+  if (!peer.connection.has_value()) return;
+  // Closing alone would not do while a child that was just forked has the descriptor, too.
+  ::epoll_ctl(events_of, EPOLL_CTL_DEL, peer.connection->fd, nullptr);
+  peer.connection.reset();
+}
+
+bool ZmtpDealers::Impl::Watch(int change, Link link, const Connection& connection) const {
+  epoll_event event = {};
+  event.events = EPOLLIN | (connection.waits_for_room ? uint32_t{EPOLLOUT} : 0);
+  event.data.u64 = link;
+  return ::epoll_ctl(events_of, change, connection.fd, &event) == 0;
+}
+
+// ---- what comes and goes
+
+void ZmtpDealers::Impl::Look() {
+  std::array<epoll_event, kEventsPerLook> events;
+  const int count = ::epoll_wait(events_of, events.data(), kEventsPerLook, 0);
+  if (count < 0 && errno == EINTR) return;
+  for (const epoll_event& event : std::span(events).first(OrDie(count, "epoll_wait"))) {
+    const Link link = event.data.u64;
+    Peer& peer = peers.at(link);
+    if ((event.events & (EPOLLERR | EPOLLHUP)) == 0) {
+      peer.connection->is_connected = true;
+      peer.retry_after = kRetryAfter;
+    }
+    if ((event.events & EPOLLOUT) != 0) Write(link, *peer.connection);
+    if ((event.events & ~uint32_t{EPOLLOUT}) != 0) Read(link, peer);
+  }
+}
+
+void ZmtpDealers::Impl::Read(Link link, Peer& peer) {
+  Connection& connection = *peer.connection;
+  for (size_t read = 0; read < options.turn_bytes;) {
+    const std::span<char> room = connection.session.room();
+    const std::span<char> into = room.size() > buffer.size() ? room : buffer;
+    const ssize_t got = ::recv(connection.fd, into.data(), into.size(), MSG_DONTWAIT);
+    if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
+    if (got <= 0) return Close(peer);
+    const auto size = static_cast<size_t>(got);
+    std::string answer;
+    const bool is_good = connection.session.Receive({into.data(), size}, &messages, &answer);
+    for (ZmtpSession::Message& message : messages) received.emplace_back(link, std::move(message));
+    messages.clear();
+    if (!is_good) {
+      ++malformed;
+      return Close(peer);
+    }
+    if (connection.queue.bytes() < options.queued_bytes_max) connection.queue.Add(answer);
+    if (size < into.size()) return;  // that was all
+    read += size;
+  }
+}
+
+void ZmtpDealers::Impl::Write(Link link, Connection& connection) const {
+  if (!connection.queue.WriteTo(connection.fd)) {
+    connection.is_deaf = true;
+    ::shutdown(connection.fd, SHUT_RDWR);  // Read finds the end
+    connection.queue = {};
+  }
+  const bool waits = connection.queue.bytes() > 0;
+  if (std::exchange(connection.waits_for_room, waits) == waits) return;
+  CHECK(Watch(EPOLL_CTL_MOD, link, connection), "it is watched already", errno);
+}
+
+// ---- the sockets
+
+ZmtpDealers::ZmtpDealers(ZmtpDealersOptions options) : impl_(std::make_unique<Impl>(options)) {}
+ZmtpDealers::~ZmtpDealers() = default;
+
+Status ZmtpDealers::Connect(Link link, const std::string& endpoint) {
+  const auto known = impl_->peers.find(link);
+  if (known != impl_->peers.end() && known->second.endpoint == endpoint) return {};
+  Disconnect(link);
+  std::optional<HostAndPort> where = SplitEndpoint(endpoint);
+  if (!where.has_value() || where->port == 0 || where->host == "*") {
+    return Status::BadRequest(
+        fmt::format("cannot connect to \"{}\": expected tcp://HOST:PORT", endpoint));
+  }
+  Peer& peer = impl_->peers[link];
+  peer.endpoint = endpoint;
+  peer.where = std::move(*where);
+  return {};
+}
+
+void ZmtpDealers::Disconnect(Link link) {
+  const auto known = impl_->peers.find(link);
+  if (known == impl_->peers.end()) return;
+  impl_->Close(known->second);
+  impl_->peers.erase(known);
+  std::erase_if(impl_->received, [&](const auto& one) { return one.first == link; });
+}
+
+std::vector<Link> ZmtpDealers::links() const {
+  std::vector<Link> links;
+  for (const auto& [link, peer] : impl_->peers) links.push_back(link);
+  return links;
+}
+
+void ZmtpDealers::AwaitUp(Duration wait_max) {
+  Poller poller;
+  poller.AddFd(impl_->events_of);
+  Instant now = SteadyNow();
+  for (const Instant end = now + wait_max; now < end; now = SteadyNow()) {
+    impl_->Look();
+    impl_->received.clear();
+    Flush(now);
+    if (NextDeadline() == Instant::max()) return;
+    const Duration wait = std::min(end, NextDeadline()) - now;
+    poller.Wait(std::chrono::ceil<std::chrono::microseconds>(wait).count());
+  }
+}
+
+bool ZmtpDealers::Receive(Link* link, Frames* frames) {
+  Impl& self = *impl_;
+  // Once in a round: what was not read to its end makes the descriptor readable again.
+  if (self.received.empty() && self.pollable.worth_asking() && !self.has_looked) self.Look();
+  self.has_looked = self.pollable.may_have = !self.received.empty();
+  if (self.received.empty()) return false;
+  std::tie(*link, *frames) = std::move(self.received.front());
+  self.received.pop_front();
+  return true;
+}
+
+bool ZmtpDealers::Send(Link link, Frames frames) {
+  CHECK(!frames.empty() && frames.size() <= kFramesMax, "the receiver would drop it",
+        frames.size());
+  const auto known = impl_->peers.find(link);
+  if (known == impl_->peers.end() || !known->second.is_up()) return false;
+  Connection& connection = *known->second.connection;
+  if (connection.is_deaf || connection.queue.bytes() >= impl_->options.queued_bytes_max) {
+    return false;
+  }
+  connection.queue.AddMessage(std::move(frames));
+  return true;
+}
+
+void ZmtpDealers::Flush(Instant now) {
+  for (auto& [link, peer] : impl_->peers) {
+    if (peer.due() <= now) {
+      impl_->Close(peer);
+      if (peer.next_try.has_value()) impl_->Try(now, link, peer);
+    }
+    if (peer.connection.has_value()) {
+      if (!peer.connection->waits_for_room) impl_->Write(link, *peer.connection);
+    } else if (!peer.next_try.has_value()) {
+      peer.next_try = now + peer.retry_after;
+      peer.retry_after = std::min(2 * peer.retry_after, kRetryAfterMax);
+    }
+  }
+}
+
+Instant ZmtpDealers::NextDeadline() const {
+  Instant first = Instant::max();
+  for (const auto& [link, peer] : impl_->peers) first = std::min(first, peer.due());
+  return first;
+}
+
+uint64_t ZmtpDealers::malformed() const {
+  return impl_->malformed;
+}
+
+Pollable* ZmtpDealers::pollable() {
+  return &impl_->pollable;
+}
+
+}  // namespace homeport::core

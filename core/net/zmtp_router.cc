@@ -1,0 +1,404 @@
+#include "core/net/zmtp_router.h"
+
+#include <netinet/in.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <deque>
+#include <optional>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "core/check.h"
+#include "core/io/clock.h"
+#include "core/io/files.h"
+#include "core/net/listen_address.h"
+#include "core/net/zmtp.h"
+#include "core/net/zmtp_tcp.h"
+
+namespace homeport::core {
+namespace {
+
+constexpr size_t kReadBytes = 16 << 10;
+constexpr size_t kEventsPerLook = 256;
+constexpr int kAcceptedPerLook = 64;
+constexpr int kAcceptBacklog = 1024;
+constexpr Duration kAcceptAgainAfter = std::chrono::milliseconds(100);
+// Between two looks for messages that do not go on.
+constexpr Duration kSweepEvery = std::chrono::seconds(1);
+constexpr uint64_t kListener = 0;  // connections count from 1
+
+struct Connection {
+  Connection(int descriptor, const ZmtpRouterOptions& options)
+      : fd(descriptor), session(options.message_bytes_max, options.frames_max, options.reserves) {}
+  const int fd;
+  PeerId id;  // empty until the handshake is over
+  ZmtpSession session;
+  SendQueue queue;
+  uint64_t held_bytes = 0;
+  Instant held_since{};  // of the message that is not whole
+  bool in_flush = false;
+  bool waits_for_room = false;  // the kernel takes no more
+  bool is_deaf = false;         // nothing can be sent any more; what came is still to be read
+};
+
+}  // namespace
+
+struct ZmtpRouter::Impl {
+  Impl(ZmtpRouterOptions with, int listening, std::string bound)
+      : options(std::move(with)),
+        endpoint(std::move(bound)),
+        listener(listening),
+        events_of(OrDie(::epoll_create1(EPOLL_CLOEXEC), "epoll_create1")),
+        last_id(static_cast<uint32_t>(RandomBits())) {
+    pollable.fd = events_of;
+    CHECK(Watch(EPOLL_CTL_ADD, listener, kListener, EPOLLIN), "a new epoll takes one", errno);
+  }
+  ~Impl() {
+    for (auto& [number, connection] : connections) {
+      connection.queue.WriteTo(connection.fd);
+      ::close(connection.fd);
+    }
+    ::close(listener);
+    ::close(events_of);
+  }
+
+  bool Receive(PeerId* peer, Frames* frames);
+  bool Look();
+  void Handle(const epoll_event& event);
+  void Accept();
+  void AcceptLater();
+  void Read(uint64_t number, Connection& connection);
+  bool Take(uint64_t number, Connection& connection, std::string_view bytes);
+  bool Identify(uint64_t number, Connection& connection);
+  bool Send(const PeerId& peer, Frames frames, uint64_t peer_bytes_max);
+  bool HasRoom(const Connection& connection, uint64_t peer_bytes_max) const;
+  void Flush();
+  void FlushLater(uint64_t number, Connection& connection);
+  void CloseUnfinished(Instant now);
+  void CloseSlowest(uint64_t spared);
+  void Write(uint64_t number, Connection& connection);
+  void Close(uint64_t number);
+  bool Watch(int change, int fd, uint64_t number, uint32_t events) const;
+
+  const ZmtpRouterOptions options;
+  const std::string endpoint;
+  const int listener;
+  const int events_of;
+  Pollable pollable;
+  std::unordered_map<uint64_t, Connection> connections;
+  std::unordered_map<PeerId, uint64_t> numbers;
+  uint64_t last_number = kListener;
+  uint32_t last_id;
+  std::deque<std::pair<Instant, uint64_t>> handshakes;  // until when, of whom
+  std::optional<Instant> accept_again;                  // until then the listener is not watched
+  Instant next_sweep{};                                 // CloseUnfinished
+
+  std::array<epoll_event, kEventsPerLook> events;  // those from next_event on are to be handled
+  size_t next_event = 0;
+  size_t event_count = 0;
+  std::array<char, kReadBytes> buffer;
+  std::vector<ZmtpSession::Message> messages;  // while one connection is read
+  std::string answer;                          // the same
+  std::deque<std::pair<PeerId, Frames>> received;
+  std::vector<uint64_t> to_flush;
+  uint64_t queued_bytes = 0;
+  uint64_t held_bytes = 0;
+  uint64_t dropped = 0;
+  uint64_t malformed = 0;
+};
+
+// ---- what comes
+
+bool ZmtpRouter::Impl::Receive(PeerId* peer, Frames* frames) {
+  while (received.empty()) {
+    if (next_event < event_count) {
+      Handle(events[next_event++]);
+      continue;
+    }
+    // What was not read to its end makes the descriptor readable again.
+    const bool has_looked = std::exchange(event_count, 0) > 0;
+    next_event = 0;
+    pollable.may_have = pollable.worth_asking() && !(pollable.polled && has_looked) && Look();
+    if (!pollable.may_have) return false;
+  }
+  *peer = std::move(received.front().first);
+  *frames = std::move(received.front().second);
+  received.pop_front();
+  return true;
+}
+
+bool ZmtpRouter::Impl::Look() {
+  const int count = ::epoll_wait(events_of, events.data(), kEventsPerLook, 0);
+  if (count < 0 && errno == EINTR) return false;
+  event_count = static_cast<size_t>(OrDie(count, "epoll_wait"));
+  return event_count > 0;
+}
+
+void ZmtpRouter::Impl::Handle(const epoll_event& event) {
+  const uint64_t number = event.data.u64;
+  if (number == kListener) return Accept();
+  const auto found = connections.find(number);
+  if (found == connections.end()) return;  // closed since
+  // At once: until it is written the next look would find it again.
+  if ((event.events & EPOLLOUT) != 0) Write(number, found->second);
+  if ((event.events & ~uint32_t{EPOLLOUT}) != 0) Read(number, found->second);
+}
+
+void ZmtpRouter::Impl::Accept() {
+  for (int i = 0; i < kAcceptedPerLook; ++i) {
+    const int fd = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (fd < 0 && errno == EAGAIN) return;
+    if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS)) {
+      return AcceptLater();
+    }
+    if (fd < 0) continue;  // it was gone before it was taken
+    const uint64_t number = ++last_number;
+    const bool is_spared = options.spares_descriptors && IsReservedDescriptor(fd);
+    if (is_spared || !Watch(EPOLL_CTL_ADD, fd, number, EPOLLIN)) {
+      ::close(fd);
+      return AcceptLater();
+    }
+    Connection& connection = connections.try_emplace(number, fd, options).first->second;
+    handshakes.emplace_back(SteadyNow() + options.handshake_max, number);
+    connection.queue.Add(ZmtpSession::Greeting());
+    queued_bytes += connection.queue.bytes();
+    FlushLater(number, connection);
+  }
+}
+
+// Some must go first.
+void ZmtpRouter::Impl::AcceptLater() {
+  Watch(EPOLL_CTL_DEL, listener, kListener, 0);
+  accept_again = SteadyNow() + kAcceptAgainAfter;
+}
+
+void ZmtpRouter::Impl::Read(uint64_t number, Connection& connection) {
+  for (size_t read = 0; read < options.turn_bytes;) {
+    const std::span<char> room = connection.session.room();
+    const std::span<char> into = room.size() > buffer.size() ? room : buffer;
+    const ssize_t got = ::recv(connection.fd, into.data(), into.size(), MSG_DONTWAIT);
+    if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
+    if (got <= 0) return Close(number);
+    const auto size = static_cast<size_t>(got);
+    if (!Take(number, connection, {into.data(), size})) {
+      ++malformed;
+      return Close(number);
+    }
+    if (size < into.size()) return;  // that was all
+    read += size;
+  }
+}
+
+// False: the connection is to be closed.
+bool ZmtpRouter::Impl::Take(uint64_t number, Connection& connection, std::string_view bytes) {
+  messages.clear();
+  answer.clear();
+  bool is_good = connection.session.Receive(bytes, &messages, &answer);
+  if (connection.id.empty() && connection.session.ready()) is_good = Identify(number, connection);
+  if (!connection.id.empty()) {
+    for (ZmtpSession::Message& message : messages) {
+      received.emplace_back(connection.id, std::move(message));
+    }
+  }
+  const bool is_new = connection.held_bytes == 0 || !messages.empty();
+  held_bytes -= std::exchange(connection.held_bytes, connection.session.held_bytes());
+  if (connection.held_bytes > 0 && is_new) connection.held_since = SteadyNow();
+  held_bytes += connection.held_bytes;
+  if (!is_good) return false;
+  if (held_bytes > options.held_bytes_max) CloseSlowest(number);
+  if (held_bytes > options.held_bytes_max) return false;
+  if (answer.empty() || !HasRoom(connection, kAlwaysBytes)) return true;
+  connection.queue.Add(answer);
+  queued_bytes += answer.size();
+  FlushLater(number, connection);
+  return true;
+}
+
+// Who comes again by the name it chose takes the place of its former connection.
+bool ZmtpRouter::Impl::Identify(uint64_t number, Connection& connection) {
+  PeerId id = connection.session.identity();
+  if (id.starts_with('\0')) return false;  // so begin those that are given
+  while (id.empty()) {
+    const uint32_t next = ++last_id;
+    id = {'\0', static_cast<char>(next >> 24), static_cast<char>(next >> 16),
+          static_cast<char>(next >> 8), static_cast<char>(next)};
+    if (numbers.contains(id)) id.clear();
+  }
+  if (const auto former = numbers.find(id); former != numbers.end()) Close(former->second);
+  numbers[id] = number;
+  connection.id = std::move(id);
+  return true;
+}
+
+// ---- what goes
+
+bool ZmtpRouter::Impl::Send(const PeerId& peer, Frames frames, uint64_t peer_bytes_max) {
+  const auto found = numbers.find(peer);
+  if (found == numbers.end()) return false;
+  Connection& connection = connections.at(found->second);
+  // Perhaps it only looks as if it did not read: nothing was written since the last Flush.
+  if (!HasRoom(connection, peer_bytes_max)) Write(found->second, connection);
+  if (!HasRoom(connection, peer_bytes_max)) return false;
+  // Large ones to many who read nothing must not add up.
+  uint64_t size = 0;
+  for (const SharedBytes& frame : frames) size += frame.size();
+  if (size > kAlwaysBytes && queued_bytes + size > 2 * options.queued_bytes_max) return false;
+  const uint64_t before = connection.queue.bytes();
+  connection.queue.AddMessage(std::move(frames));
+  queued_bytes += connection.queue.bytes() - before;
+  FlushLater(found->second, connection);
+  return true;
+}
+
+bool ZmtpRouter::Impl::HasRoom(const Connection& connection, uint64_t peer_bytes_max) const {
+  const bool are_many = queued_bytes >= options.queued_bytes_max;
+  const uint64_t bytes_max = are_many ? std::min(kAlwaysBytes, peer_bytes_max) : peer_bytes_max;
+  return !connection.is_deaf && connection.queue.bytes() < bytes_max;
+}
+
+void ZmtpRouter::Impl::FlushLater(uint64_t number, Connection& connection) {
+  if (!std::exchange(connection.in_flush, true)) to_flush.push_back(number);
+}
+
+void ZmtpRouter::Impl::Flush() {
+  for (const uint64_t number : std::exchange(to_flush, {})) {
+    const auto found = connections.find(number);
+    if (found == connections.end()) continue;
+    found->second.in_flush = false;
+    if (!found->second.waits_for_room) Write(number, found->second);
+  }
+  const bool holds_much = held_bytes > options.held_bytes_max / 2;
+  if (handshakes.empty() && !accept_again && !holds_much) return;
+  const Instant now = SteadyNow();
+  if (holds_much && next_sweep <= now) CloseUnfinished(now);
+  while (!handshakes.empty() && handshakes.front().first <= now) {
+    const auto found = connections.find(handshakes.front().second);
+    if (found != connections.end() && found->second.id.empty()) Close(found->first);
+    handshakes.pop_front();
+  }
+  if (accept_again && *accept_again <= now) {
+    accept_again.reset();
+    if (!Watch(EPOLL_CTL_ADD, listener, kListener, EPOLLIN)) accept_again = now + kAcceptAgainAfter;
+  }
+}
+
+// Whoever does not go on with a message must not keep others from theirs.
+void ZmtpRouter::Impl::CloseUnfinished(Instant now) {
+  next_sweep = now + kSweepEvery;
+  std::vector<uint64_t> late;
+  for (const auto& [number, connection] : connections) {
+    const bool is_late = now - connection.held_since > options.handshake_max;
+    if (connection.held_bytes > 0 && is_late) late.push_back(number);
+  }
+  malformed += late.size();
+  for (const uint64_t number : late) Close(number);
+}
+
+// Those who are longest at their message; a quarter of the room at once, since all are looked at.
+void ZmtpRouter::Impl::CloseSlowest(uint64_t spared) {
+  std::vector<std::pair<Instant, uint64_t>> holders;
+  for (const auto& [number, connection] : connections) {
+    if (connection.held_bytes > 0 && number != spared) {
+      holders.emplace_back(connection.held_since, number);
+    }
+  }
+  std::sort(holders.begin(), holders.end());
+  for (const auto& [since, number] : holders) {
+    if (held_bytes <= options.held_bytes_max / 4 * 3) return;
+    ++malformed;
+    Close(number);
+  }
+}
+
+void ZmtpRouter::Impl::Write(uint64_t number, Connection& connection) {
+  const uint64_t before = connection.queue.bytes();
+  if (!connection.queue.WriteTo(connection.fd)) {
+    connection.is_deaf = true;  // Read finds the end
+    connection.queue = {};
+  }
+  queued_bytes -= before - connection.queue.bytes();
+  const bool waits = connection.queue.bytes() > 0;
+  if (waits == connection.waits_for_room) return;
+  connection.waits_for_room = waits;
+  const uint32_t awaited = EPOLLIN | (waits ? uint32_t{EPOLLOUT} : 0);
+  CHECK(Watch(EPOLL_CTL_MOD, connection.fd, number, awaited), "it is watched already", errno);
+}
+
+void ZmtpRouter::Impl::Close(uint64_t number) {
+  const auto found = connections.find(number);
+  Connection& connection = found->second;
+  if (!connection.id.empty()) numbers.erase(connection.id);
+  queued_bytes -= connection.queue.bytes();
+  held_bytes -= connection.held_bytes;
+  ::close(connection.fd);
+  connections.erase(found);
+}
+
+bool ZmtpRouter::Impl::Watch(int change, int fd, uint64_t number, uint32_t for_events) const {
+  epoll_event event = {};
+  event.events = for_events;
+  event.data.u64 = number;
+  return ::epoll_ctl(events_of, change, fd, &event) == 0;
+}
+
+// ---- the socket
+
+Result<std::unique_ptr<ZmtpRouter>> ZmtpRouter::Listen(ZmtpRouterOptions options) {
+  ASSIGN_OR_RETURN(sockaddr_in address, ListenAddress(options.endpoint));
+  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (fd < 0) return CannotListen(options.endpoint, errno);
+  const int on = 1;
+  OrDie(::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on), "setsockopt");
+  SetTcpOptions(fd);  // connections take them from their listener
+  socklen_t size = sizeof address;
+  auto* const raw = reinterpret_cast<sockaddr*>(&address);
+  if (::bind(fd, raw, size) != 0 || ::listen(fd, kAcceptBacklog) != 0) {
+    const int error = errno;
+    ::close(fd);
+    return CannotListen(options.endpoint, error);
+  }
+  OrDie(::getsockname(fd, raw, &size), "getsockname");
+  std::string bound = EndpointOf(address);
+  return std::unique_ptr<ZmtpRouter>(
+      new ZmtpRouter(std::make_unique<Impl>(std::move(options), fd, std::move(bound))));
+}
+
+ZmtpRouter::ZmtpRouter(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+ZmtpRouter::~ZmtpRouter() = default;
+
+bool ZmtpRouter::Receive(PeerId* peer, Frames* frames) {
+  return impl_->Receive(peer, frames);
+}
+bool ZmtpRouter::Send(const PeerId& peer, Frames frames, uint64_t peer_bytes_max) {
+  CHECK(!frames.empty() && frames.size() <= kFramesMax, "the receiver would drop it",
+        frames.size());
+  const bool sent = impl_->Send(peer, std::move(frames), peer_bytes_max);
+  if (!sent) ++impl_->dropped;
+  return sent;
+}
+void ZmtpRouter::Flush() {
+  impl_->Flush();
+}
+uint64_t ZmtpRouter::dropped() const {
+  return impl_->dropped;
+}
+uint64_t ZmtpRouter::malformed() const {
+  return impl_->malformed;
+}
+size_t ZmtpRouter::connections() const {
+  return impl_->connections.size();
+}
+Pollable* ZmtpRouter::pollable() {
+  return &impl_->pollable;
+}
+const std::string& ZmtpRouter::endpoint() const {
+  return impl_->endpoint;
+}
+
+}  // namespace homeport::core

@@ -1,0 +1,69 @@
+// ZmtpRouter: a ROUTER socket for very many peers, most of which say nothing for a long time: the
+// door for clients; and for a replica's few, who send much. They connect with ZeroMQ's library as
+// to any other.
+//
+// Not ZeroMQ's own: that one takes 28 to 84 KiB for an idle peer (docs/gateway.md), this one
+// about half of one, and what it sends and receives needs no second thread.
+//
+// Invariants:
+//  (1) a peer's messages come in order, and go out in order, each whole or not at all
+//  (2) an idle peer holds no buffer
+//  (3) what waits for peers to read it is bounded: for each, and beyond 128 KiB each for all (Send)
+//  (4) what came of messages that are not whole is bounded for all: the slowest peers are cut off
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "core/net/socket.h"
+#include "core/net/zmtp.h"
+#include "core/status.h"
+#include "core/time.h"
+
+namespace homeport::core {
+
+struct ZmtpRouterOptions {
+  std::string endpoint;                      // as core/listen_address.h
+  uint64_t message_bytes_max = 256 << 10;    // received; who sends more is cut off
+  uint64_t queued_bytes_max = 256ull << 20;  // sent and not yet taken, of all peers; see Send
+  uint64_t held_bytes_max = 256ull << 20;    // of messages that are not whole, of all peers
+  // From half of that on a message may take as long as a handshake, too.
+  Duration handshake_max = std::chrono::seconds(30);
+  size_t frames_max = ZmtpSession::kFramesMax;  // of a message received; as message_bytes_max
+  size_t turn_bytes = 16 << 10;                 // read of one peer; then it is another's turn
+  bool reserves = false;                        // as ZmtpSession's
+  // Accepts nobody on the descriptors that are kept for the process's own (listen_address.h).
+  bool spares_descriptors = true;
+};
+
+class ZmtpRouter {
+ public:
+  static Result<std::unique_ptr<ZmtpRouter>> Listen(ZmtpRouterOptions options);
+  ~ZmtpRouter();  // sends what can be sent at once
+
+  // Next message if one came. False when none.
+  bool Receive(PeerId* peer, Frames* frames);
+  // Goes out with the next Flush. False: the peer is gone, or does not read: `peer_bytes_max` wait
+  // for it, or kAlwaysBytes while queued_bytes_max wait for all; or it is larger than that while
+  // twice as much waits. The message is dropped and counted.
+  static constexpr uint64_t kAlwaysBytes = 64 << 10;
+  bool Send(const PeerId& peer, Frames frames, uint64_t peer_bytes_max);
+  // To be called after each round of Receive and Send, and now and then.
+  void Flush();
+
+  uint64_t dropped() const;
+  // Connections that were ended because what came was no such message, or too much of one.
+  uint64_t malformed() const;
+  size_t connections() const;
+  Pollable* pollable();
+  const std::string& endpoint() const;  // with the real port
+
+ private:
+  struct Impl;
+  explicit ZmtpRouter(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace homeport::core

@@ -1,0 +1,760 @@
+#include "daemon/region/region_host.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <deque>
+#include <future>
+#include <utility>
+#include <vector>
+
+#include "core/check.h"
+#include "core/format.h"
+#include "core/io/clock.h"
+#include "core/io/files.h"
+#include "core/io/log.h"
+#include "core/io/wakeup.h"
+#include "core/messaging/model/keys.h"
+#include "core/net/zmtp_router.h"
+#include "core/os/http.h"
+#include "core/store/buffered_store.h"
+#include "daemon/bootstrap/snapshot_lender.h"
+#include "daemon/coordination/region_fence.h"
+#include "daemon/coordination/region_ids.h"
+#include "daemon/coordination/region_takeovers.h"
+#include "daemon/region/known_elsewhere.h"
+#include "daemon/region/pulse.h"
+#include "daemon/region/region_directory.h"
+#include "daemon/region/region_groups.h"
+#include "daemon/region/region_metrics.h"
+#include "daemon/region/region_queues.h"
+#include "daemon/region/region_watch.h"
+#include "daemon/region/relay_fetcher.h"
+#include "daemon/region/shard_digester.h"
+#include "daemon/region/store_flusher.h"
+#include "quorum_queue/keeper/queue_keeper.h"
+#include "replicator/region.h"
+#include "router/directory/region_states.h"
+#include "router/front/http_front.h"
+#include "router/gateway/dead_regions.h"
+#include "router/gateway/gateway.h"
+#include "router/wire/client_peers.h"
+#include "router/wire/sealed_identity.h"
+#include "router/wire/wire.h"
+
+namespace homeport::router {
+
+using core::Duration;
+using core::Incarnation;
+using core::Instant;
+using core::Result;
+using core::Status;
+using core::SteadyNow;
+
+namespace {
+
+// What one turn takes from one socket before the others, and the disks, have their turn.
+constexpr int kRequestsPerTurn = 1000;
+constexpr uint64_t kReplyBytesPerTurn = 8 << 20;
+// Replies that wait for a client to read them. What is over that is dropped, and answered when it
+// is asked for again.
+constexpr uint64_t kClientQueueBytesMax = 4 << 20;  // pages of a sync have up to 1 MiB
+constexpr uint64_t kFrontQueueBytesMax = 64 << 20;  // it has the replies of many clients
+constexpr uint64_t kRelayLoadBytes = 1 << 20;
+constexpr uint64_t kBusyWindowBytes = 4 << 20;  // of a writer's 32 MiB
+constexpr Duration kStopLookedAtEvery = std::chrono::milliseconds(50);
+constexpr Duration kPublishEvery = std::chrono::seconds(1);
+// The region chooses when commits are announced: its writers add no wait of their own.
+constexpr Duration kAnnounceAfter = std::chrono::microseconds(0);
+
+// How the flush under way ended, left by the flusher's thread for the loop.
+enum class FlushEnd : uint8_t { kNone, kOk, kFailed };
+
+class RegionInDirectory : public RegionView {
+ public:
+  RegionInDirectory(const replicator::Region* region, const RegionGroups* groups,
+                    const RegionQueues* queues, const RegionFence* fence)
+      : region_(region), groups_(groups), queues_(queues), fence_(fence) {}
+  bool ready() const override { return region_->ready(); }
+  replicator::RegionStatus Status() const override { return region_->Status(); }
+  router::QueueGroups QueueGroups() const override { return groups_->view(); }
+  Duration SilenceOf(Incarnation region, Instant now) const override {
+    return queues_->SilenceOf(region, now);
+  }
+  core::Status AcceptsWrites() const override { return fence_->AcceptsWrites(); }
+
+ private:
+  const replicator::Region* region_;
+  const RegionGroups* groups_;
+  const RegionQueues* queues_;
+  const RegionFence* fence_;
+};
+
+replicator::RegionOptions OptionsOf(const core::ClusterConfig& config, Incarnation self) {
+  replicator::RegionOptions options;
+  options.self = self;
+  options.shards = config.shards;
+  for (const core::RegionConfig& region : config.regions) {
+    options.regions.push_back(region.incarnation);
+    options.replicas[region.incarnation] = replicator::RegionReplicas(ConfiguredGroups(region));
+  }
+  options.session_base = core::RandomBits() >> 1;  // sessions count up from here
+  options.flush_every = std::chrono::seconds(config.flush_seconds);
+  options.linger_max = std::chrono::milliseconds(config.linger_ms);
+  options.messaging = config.messaging;
+  options.writer.announce_after = kAnnounceAfter;
+  options.retention_bytes = config.retention_bytes;
+  options.retention_time = std::chrono::hours(config.retention_hours);
+  return options;
+}
+
+GatewayOptions GatewayOptionsOf(const core::ClusterConfig& config, const std::string& region) {
+  GatewayOptions options;
+  options.config = config;
+  options.region = region;
+  options.pid = static_cast<uint32_t>(::getpid());
+  return options;
+}
+
+// Not the rows that each message has for itself.
+bool IsReadAgain(std::string_view key) {
+  const core::Table table = core::TableOf(key);
+  if (table == core::Table::kInbox) return core::IsInboxEndKey(key);
+  return table != core::Table::kRemembered && !core::IsIntentKey(key);
+}
+
+// Each message's id is looked for at both homes, and a client counts its ids up from somewhere.
+std::string_view RunOf(std::string_view key) {
+  constexpr size_t kCountedBytes = 4;
+  if (core::TableOf(key) != core::Table::kRemembered) return {};
+  return key.substr(0, key.size() - kCountedBytes);
+}
+
+// Each wait for news and each sync scans the end of its user's inbox.
+std::string_view InboxOf(std::string_view key) {
+  constexpr size_t kOwnerBytes = 11;  // shard, table, user
+  const bool is_in_one = key.size() > kOwnerBytes && core::TableOf(key) == core::Table::kInbox;
+  return is_in_one ? key.substr(0, kOwnerBytes) : std::string_view();
+}
+
+core::BufferedStoreOptions BufferOptionsOf(core::RocksStore* store, core::BackgroundJob* writer) {
+  return {.is_read_again = IsReadAgain,
+          .is_put_once = core::IsIntentKey,
+          .run_of = RunOf,
+          .scanned_again_of = InboxOf,
+          .background = writer,
+          .write_layer = std::bind_front(&core::RocksStore::WriteLayer, store)};
+}
+
+// Whether some shard's writer has so much under way that mending had better wait.
+bool AppendsAreBusy(const replicator::RegionStatus& status) {
+  return std::any_of(status.shards.begin(), status.shards.end(), [](const auto& shard) {
+    return shard.writer.window_bytes > kBusyWindowBytes;
+  });
+}
+
+class RegionHostImpl final : public RegionHost {
+ public:
+  RegionHostImpl(core::Context& context, const RegionHostOptions& options,
+                 std::unique_ptr<core::Wakeup> wakeup, RegionDirectory directory,
+                 std::unique_ptr<RegionFence> fence, std::unique_ptr<RegionTakeovers> takeovers);
+  Status Connect(core::Context& context);
+  Status StartFront(core::Context& context);
+  Status StartKeeper(core::Context& context);
+  Status Run(const std::atomic<bool>& stop) override;
+  const std::string& gateway() const override { return clients_->endpoint(); }
+  const std::string& http() const override { return http_->address(); }
+  std::string api() const override { return front_ ? front_->address() : ""; }
+
+ private:
+  void Turn(Instant now);
+  void Wait();
+  void ReceiveRequests(Instant now);
+  void TakeWork(Instant now);
+  void ReceiveAnswers(Instant now);
+  void TakeFromRelay(Instant now);
+  void TakeFlushed(Instant now);
+  void TakeDigests(Instant now);
+  void SendSnapshots();
+  void TakeKeeperNews(Instant now);
+  void TakeNeighbourNews(Instant now);
+  void CheckMayGoOn();
+  void TakeTakeoverNews(Instant now);
+  uint64_t HighestId() const;
+  void KeepRecordOf(Instant now, const core::TakeoverState& state);
+  void KeepCounted(Instant now);
+  void Take(Instant now, quorum_queue::Regrouped& news);
+  void Take(Instant now, quorum_queue::OrderDone& news);
+  void WaitForAll();
+  void Step(Instant now, replicator::RegionEvent event);
+  void CarryOut();
+  void Do(replicator::SendToQueue& effect);
+  void Do(replicator::RelayAppend& effect);
+  void Do(replicator::LoadRelay& effect);
+  void Do(replicator::FlushStore& effect);
+  void Do(replicator::ReleaseRelay& effect);
+  void Do(replicator::AnswerTakeover& effect);
+  void Do(replicator::ConfirmTakeover& effect);
+  void Do(replicator::FetchRelay& effect);
+  void Do(replicator::Done& effect);
+  void Do(replicator::News& effect);
+  void Do(replicator::MustStop& effect);
+  void Do(replicator::Note& effect);
+  bool DrainRows();
+  void BeginDigests();
+  void SendReplies();
+  void Publish(Instant now);
+
+  const core::ClusterConfig config_;
+  const core::RegionConfig self_;
+  const Instant started_ = SteadyNow();
+  const std::shared_ptr<prometheus::Registry> registry_ = std::make_shared<prometheus::Registry>();
+  RegionMetrics metrics_;
+  const std::unique_ptr<core::Wakeup> wakeup_;  // outlives the relay log's thread
+  RegionDirectory directory_;
+  core::BackgroundJob row_writer_;
+  core::BufferedStore rows_;  // of directory_.store, which other threads read
+  std::atomic<FlushEnd> flush_end_ = FlushEnd::kNone;
+  StoreFlusher flusher_;
+  ShardDigester digester_;
+  SnapshotLender lender_;
+  replicator::Region region_;
+  RegionGroups groups_;
+  const std::unique_ptr<RegionFence> fence_;
+  const std::unique_ptr<RegionTakeovers> takeovers_;
+  uint32_t takeovers_known_;
+  std::deque<std::future<core::JournalRecord>> records_;  // of takeovers: their users are counted
+  RegionIds ids_;
+  RelayFetcher fetcher_;
+  // Who asked for what the relay log reads, in order; nullopt: the region itself.
+  std::deque<std::optional<replicator::Ticket>> relay_askers_;
+  RegionInDirectory view_;
+  Gateway gateway_;
+  RegionWatch watch_;
+  RegionQueues queues_;
+  KnownElsewhere known_elsewhere_;
+  std::atomic<bool> keeper_has_news_ = false;
+  std::unique_ptr<core::ZmtpRouter> clients_;
+  std::unique_ptr<quorum_queue::QueueKeeper> keeper_;
+  const core::SnapshotKey front_key_;
+  core::Poller poller_;
+  Pulse pulse_;
+
+  bool store_refuses_ = false;
+  std::vector<GatewayOutput::Digest> digests_wanted_;  // not begun yet
+  std::vector<replicator::RegionEffect> effects_;
+  GatewayOutput output_;
+  uint64_t relay_persisted_ = 0;
+  uint64_t acknowledged_ = 0;
+  Instant next_publish_;
+  Status why_stop_;
+  std::unique_ptr<HttpFront> front_;        // its thread counts in registry_
+  std::unique_ptr<core::HttpServer> http_;  // last: its thread asks pulse_ and registry_
+};
+
+RegionHostImpl::RegionHostImpl(core::Context& context, const RegionHostOptions& options,
+                               std::unique_ptr<core::Wakeup> wakeup, RegionDirectory directory,
+                               std::unique_ptr<RegionFence> fence,
+                               std::unique_ptr<RegionTakeovers> takeovers)
+    : config_(options.config),
+      self_(*config_.FindRegion(options.region)),
+      metrics_(registry_, config_, self_),
+      wakeup_(std::move(wakeup)),
+      directory_(std::move(directory)),
+      rows_(directory_.store.get(), BufferOptionsOf(directory_.store.get(), &row_writer_)),
+      flusher_(directory_.store.get(),
+               [this](double seconds, bool ok) {
+                 metrics_.ObserveFlush(seconds, ok);
+                 flush_end_ = ok ? FlushEnd::kOk : FlushEnd::kFailed;
+                 wakeup_->Wake();
+               }),
+      digester_(directory_.store.get(), [this] { wakeup_->Wake(); }),
+      lender_(directory_.store.get(), directory_.dir + "/snapshots", [this] { wakeup_->Wake(); }),
+      region_(OptionsOf(config_, self_.incarnation), &rows_, std::move(directory_.grants),
+              directory_.relay->ends_at_open()),
+      groups_(&self_),
+      fence_(std::move(fence)),
+      takeovers_(std::move(takeovers)),
+      takeovers_known_(core::LoadTakeovers(rows_).count()),
+      ids_(context, &config_, self_.incarnation, directory_.ids),
+      fetcher_(context, &config_, self_.incarnation),
+      view_(&region_, &groups_, &queues_, fence_.get()),
+      gateway_(GatewayOptionsOf(config_, self_.name), &rows_, &view_),
+      watch_(config_, self_.incarnation, started_),
+      queues_(&config_, self_.incarnation),
+      known_elsewhere_(self_.incarnation, self_.name),
+      front_key_(core::SnapshotKey::FromSecret(config_.secret)) {}
+
+Status RegionHostImpl::Connect(core::Context& context) {
+  ASSIGN_OR_RETURN(clients_, core::ZmtpRouter::Listen({self_.gateway, kRequestBytesMax}));
+  RETURN_IF_ERROR(queues_.Connect(context, directory_.keeper_grant.groups));
+  RETURN_IF_ERROR(StartFront(context));
+  RETURN_IF_ERROR(groups_.Begin(directory_.keeper_grant, directory_.grant_store->last_group()));
+  WaitForAll();
+  RETURN_IF_ERROR(StartKeeper(context));
+  ASSIGN_OR_RETURN(http_, core::HttpServer::Start(
+                              self_.http, registry_, [this] { return pulse_.Healthy(); },
+                              [this] { return pulse_.Ready(); }));
+  core::LogInfo("region_started", {{"region", self_.name},
+                                   {"cluster", config_.cluster},
+                                   {"incarnation", std::to_string(self_.incarnation.value())},
+                                   {"shards", std::to_string(config_.shards)},
+                                   {"gateway", clients_->endpoint()},
+                                   {"http", http_->address()},
+                                   {"api", api()},
+                                   {"dir", directory_.dir},
+                                   {"relay_bytes", std::to_string(directory_.relay->bytes())}});
+  return {};
+}
+
+Status RegionHostImpl::StartFront(core::Context& context) {
+  if (self_.api.empty()) return {};
+  HttpFrontOptions options;
+  options.config = config_;
+  options.region = self_.name;
+  options.address = self_.api;
+  options.gateway = clients_->endpoint();
+  options.registry = registry_;
+  ASSIGN_OR_RETURN(front_, HttpFront::Start(context, std::move(options)));
+  return {};
+}
+
+void RegionHostImpl::WaitForAll() {
+  poller_ = core::Poller();
+  poller_.Add(clients_->pollable());
+  poller_.AddFd(wakeup_->fd());
+  for (const auto& fd : {fence_->fd(), takeovers_->fd()}) {
+    if (fd) poller_.AddFd(*fd);
+  }
+  fetcher_.AddTo(&poller_);
+  queues_.AddTo(&poller_);
+}
+
+Status RegionHostImpl::StartKeeper(core::Context& context) {
+  quorum_queue::QueueKeeperOptions options = KeeperOptionsOf(config_, self_);
+  options.grant = directory_.keeper_grant;
+  // From here on it is the keeper's alone.
+  options.grants = directory_.grant_store.get();
+  options.on_news = [this] {
+    keeper_has_news_ = true;
+    wakeup_->Wake();
+  };
+  options.registry = registry_;
+  ASSIGN_OR_RETURN(keeper_, quorum_queue::QueueKeeper::Start(context, std::move(options)));
+  return {};
+}
+
+// ---- the loop
+
+Status RegionHostImpl::Run(const std::atomic<bool>& stop) {
+  Step(SteadyNow(), replicator::UseIds{directory_.ids});
+  while (!stop && why_stop_.ok()) {
+    const Instant now = SteadyNow();
+    Turn(now);
+    const Instant end = SteadyNow();
+    metrics_.ObserveTurn(end - now);
+    pulse_.Turned(end);
+    if (end >= next_publish_) Publish(end);
+    if (why_stop_.ok()) Wait();
+  }
+  Step(SteadyNow(), quorum_queue::ReleaseNews{});
+  CarryOut();
+  DrainRows();  // the flusher's last act takes it to the disk
+  pulse_.Tell({false, why_stop_.ok() ? "stopping" : why_stop_.message()});
+  if (!why_stop_.ok()) {
+    core::LogError("region_must_stop", {{"region", self_.name}, {"why", why_stop_.message()}});
+  }
+  return why_stop_;
+}
+
+void RegionHostImpl::Turn(Instant now) {
+  fence_->Turn();
+  TakeFromRelay(now);
+  TakeFlushed(now);
+  TakeDigests(now);
+  SendSnapshots();
+  TakeKeeperNews(now);
+  TakeNeighbourNews(now);
+  TakeTakeoverNews(now);
+  if (const auto ids = ids_.Turn(now)) Step(now, replicator::UseIds{*ids});
+  if (auto grant = groups_.TakeDue(now)) Step(now, replicator::Regrant{std::move(*grant)});
+  ReceiveAnswers(now);
+  ReceiveRequests(now);
+  if (const auto due = region_.NextDeadline(); due && *due <= now) {
+    Step(now, replicator::RegionTick{});
+  }
+  Step(now, replicator::EndOfTurn{core::WallNow()});
+  CarryOut();
+  if (known_elsewhere_.IsDue()) CheckMayGoOn();
+  if (const auto due = gateway_.NextDeadline(); due && *due <= now) gateway_.Tick(now, &output_);
+  // What was held for a user who has arrived: nobody may ask anything for a long time.
+  while (!output_.commands.empty() || !output_.inquiries.empty()) {
+    TakeWork(now);
+    Step(now, replicator::EndOfTurn{core::WallNow()});
+    CarryOut();
+  }
+  if (!store_refuses_) BeginDigests();
+  SendReplies();
+}
+
+void RegionHostImpl::Wait() {
+  const Instant now = SteadyNow();
+  Instant until = std::min({now + kStopLookedAtEvery, next_publish_, queues_.NextDeadline()});
+  for (const auto& due : {region_.NextDeadline(), gateway_.NextDeadline(),
+                          takeovers_->NextDeadline(), fetcher_.NextDeadline()}) {
+    if (due) until = std::min(until, *due);
+  }
+  if (const auto wait = fence_->Wait()) until = std::min(until, now + *wait);
+  const auto wait = std::chrono::ceil<std::chrono::microseconds>(until - now).count();
+  poller_.Wait(std::max<int64_t>(0, wait));
+}
+
+void RegionHostImpl::Step(Instant now, replicator::RegionEvent event) {
+  region_.Step(now, std::move(event), &effects_);
+}
+
+void RegionHostImpl::ReceiveRequests(Instant now) {
+  core::PeerId id;
+  core::Frames frames;
+  const uint64_t reply_bytes_max = gateway_.stats().reply_bytes + kReplyBytesPerTurn;
+  for (int i = 0; i < kRequestsPerTurn && gateway_.stats().reply_bytes < reply_bytes_max &&
+                  clients_->Receive(&id, &frames);
+       ++i) {
+    const std::optional<ClientPeer> peer = ClientPeerOf(id);
+    if (frames.size() == 2 && frames[0].view() == kSnapshotFrame) {
+      const bool may_ask = peer && IsSealed(front_key_, SealedRole::kOperator, *peer);
+      if (may_ask && DrainRows()) lender_.Ask(id, frames[1].view());
+      continue;
+    }
+    // A request is one frame; anything else is as malformed as no bytes at all.
+    const bool sane = peer && frames.size() == 1;
+    gateway_.Receive(now, peer.value_or(ClientPeer()), sane ? frames[0].view() : "", &output_);
+    TakeWork(now);
+  }
+}
+
+// So that other threads see what this one does. False when the disk cannot take it now.
+bool RegionHostImpl::DrainRows() {
+  const Status drained = rows_.Drain();
+  if (drained.ok() != store_refuses_) return drained.ok();
+  store_refuses_ = !drained.ok();
+  flusher_.SetFull(store_refuses_);
+  if (store_refuses_) core::LogWarn("store_refuses_rows", {{"why", drained.message()}});
+  return drained.ok();
+}
+
+void RegionHostImpl::BeginDigests() {
+  if (digests_wanted_.empty() || !DrainRows()) return;
+  for (const GatewayOutput::Digest& wanted : digests_wanted_) digester_.Add(wanted);
+  digests_wanted_.clear();
+}
+
+// What the gateway wants done.
+void RegionHostImpl::TakeWork(Instant now) {
+  for (replicator::Execute& command : output_.commands) Step(now, std::move(command));
+  output_.commands.clear();
+  digests_wanted_.insert(digests_wanted_.end(), output_.digests.begin(), output_.digests.end());
+  output_.digests.clear();
+  for (const GatewayOutput::RelayRead& wanted : output_.relay_reads) {
+    relay_askers_.emplace_back(wanted.ticket);
+    directory_.relay->Load(wanted.stream, wanted.from, kRelayLoadBytes);
+  }
+  output_.relay_reads.clear();
+  for (const auto& [region, uin] : output_.inquiries) queues_.Inquire(region, uin);
+  output_.inquiries.clear();
+  for (auto& order : output_.orders) {
+    std::visit([this](auto& one) { keeper_->Order(std::move(one)); }, order);
+  }
+  output_.orders.clear();
+}
+
+void RegionHostImpl::ReceiveAnswers(Instant now) {
+  queues_.Receive([&](replicator::QueueAnswer answer) {
+    watch_.Heard(now, answer.region, answer.replica);
+    Step(now, std::move(answer));
+  });
+}
+
+void RegionHostImpl::TakeFromRelay(Instant now) {
+  wakeup_->Drain();
+  for (replicator::RelayLoad& load : directory_.relay->TakeLoaded()) {
+    const std::optional<replicator::Ticket> asker = relay_askers_.front();
+    relay_askers_.pop_front();
+    if (asker && load.run.ok()) {
+      gateway_.OnRelayRead(now, *asker, RelayAnswerOf(load.stream, *load.run), &output_);
+    } else if (load.run.ok()) {
+      Step(now, replicator::RelayLoaded{load.stream, std::move(*load.run)});
+    } else if (why_stop_.ok()) {
+      why_stop_ = load.run.status();
+    }
+  }
+  const uint64_t persisted = directory_.relay->TakePersisted();
+  if (persisted == relay_persisted_) return;
+  relay_persisted_ = persisted;
+  Step(now, replicator::RelayPersisted{persisted});
+}
+
+void RegionHostImpl::TakeFlushed(Instant now) {
+  const FlushEnd end = flush_end_.exchange(FlushEnd::kNone);
+  if (end == FlushEnd::kNone) return;
+  Step(now, replicator::StoreFlushed{end == FlushEnd::kOk});
+}
+
+void RegionHostImpl::TakeDigests(Instant now) {
+  for (ShardDigester::Digested& digested : digester_.Take()) {
+    gateway_.OnDigest(now, digested.ticket, std::move(digested.tables), &output_);
+  }
+}
+
+// What a region cannot take now it asks for again.
+void RegionHostImpl::SendSnapshots() {
+  for (SnapshotLender::Reply& reply : lender_.Take()) {
+    clients_->Send(reply.peer, {core::SharedBytes(std::move(reply.bytes))}, kClientQueueBytesMax);
+  }
+}
+
+// ---- groups of the queue
+
+void RegionHostImpl::TakeKeeperNews(Instant now) {
+  if (!keeper_has_news_.exchange(false)) return;
+  for (quorum_queue::KeeperNews& news : keeper_->TakeNews()) {
+    std::visit([&](auto& one) { Take(now, one); }, news);
+  }
+}
+
+void RegionHostImpl::Take(Instant now, quorum_queue::Regrouped& news) {
+  Status set = groups_.Changed(now, std::move(news));
+  if (set.ok()) set = queues_.SetOwn(groups_.endpoints());
+  if (!set.ok() && why_stop_.ok()) why_stop_ = set;
+}
+
+void RegionHostImpl::Take(Instant now, quorum_queue::OrderDone& news) {
+  gateway_.OnOrderDone(now, news, &output_);
+}
+
+void RegionHostImpl::TakeNeighbourNews(Instant now) {
+  auto changed = queues_.FindChanged(now);
+  for (const RegionReport& report : queues_.TakeReports()) known_elsewhere_.Take(report);
+  for (const auto& [uin, is_nobody] : queues_.TakeWords()) {
+    gateway_.OnWord(now, uin, is_nobody, &output_);
+  }
+  for (replicator::ReplicasChanged& one : changed) Step(now, std::move(one));
+}
+
+void RegionHostImpl::CheckMayGoOn() {
+  const Status found = known_elsewhere_.Check(region_.Status());
+  if (found.ok()) return;
+  // The next start would not find it out: it writes on until it has as much as the others.
+  const Status marked = MarkOver(directory_.dir, found.message());
+  core::LogError("region_is_over", {{"region", self_.name},
+                                    {"why", found.message()},
+                                    {"marked", marked.ok() ? "yes" : marked.message()}});
+  why_stop_ = Status::Unavailable(found.message());
+}
+
+// How a takeover ended, by its heir: the operator's command may have ended before, and there may be
+// no operator. Who ordered it writes under the same id, and knows better what is missing: it has
+// asked everybody. One that was committed while the heir was down has none.
+void RegionHostImpl::KeepRecordOf(Instant now, const core::TakeoverState& state) {
+  const core::Takeovers& committed = state.committed;
+  const uint32_t before = std::exchange(takeovers_known_, committed.count());
+  if (committed.count() <= before || state.attempt.has_value()) return;
+  const core::Takeover& last = committed.all().back();
+  if (last.heir != self_.incarnation) return;
+  core::JournalRecord record;
+  record.id = takeovers_->order();
+  record.kind = "failover";
+  record.what = fmt::format("{} --to {}", NamesOf(config_, last.dead), self_.name);
+  record.by = takeovers_->begun_by();
+  record.program = "homeportd";
+  record.region = last.dead.front();
+  record.state = core::JournalState::kDone;
+  record.lines = JournalLinesOf(config_, last);
+  if (record.by == kNobody) {
+    record.counts.push_back({"missing", MissingAfter(last, region_.Status())});
+  }
+  gateway_.KeepRecord(now, record, &output_);
+  DrainRows();
+  const auto count = [this, committed, record]() mutable {
+    record.counts.push_back(
+        {"users", CountInherited(*directory_.store, config_.shards, committed)});
+    return std::move(record);
+  };
+  records_.push_back(std::async(std::launch::async, count));
+}
+
+void RegionHostImpl::KeepCounted(Instant now) {
+  while (!records_.empty() && records_.front().wait_for(Duration(0)) == std::future_status::ready) {
+    gateway_.KeepRecord(now, records_.front().get(), &output_);
+    records_.pop_front();
+  }
+}
+
+void RegionHostImpl::TakeTakeoverNews(Instant now) {
+  const auto missing = [this](core::Incarnation of) { return MissingOf(of, region_.Status()); };
+  if (auto state = takeovers_->Turn(now, rows_, missing)) {
+    KeepRecordOf(now, *state);
+    Step(now, replicator::TakeoverStateKnown{std::move(*state)});
+  }
+  if (auto refusal = takeovers_->TakeRefusal()) gateway_.KeepRecord(now, *refusal, &output_);
+  KeepCounted(now);
+  for (replicator::RelayFetched& fetched : fetcher_.Take(now)) Step(now, std::move(fetched));
+}
+
+// ---- effects
+
+void RegionHostImpl::CarryOut() {
+  // Some effects are answered at once, which makes more.
+  while (!effects_.empty()) {
+    std::vector<replicator::RegionEffect> effects = std::exchange(effects_, {});
+    for (replicator::RegionEffect& effect : effects) {
+      std::visit([this](auto& one) { Do(one); }, effect);
+    }
+  }
+  queues_.Flush(SteadyNow());
+}
+
+void RegionHostImpl::Do(replicator::SendToQueue& effect) {
+  if (queues_.Send(effect)) return;
+  // Others are asked again anyway; a reader may wait for what another replica has.
+  const auto* read = std::get_if<quorum_queue::Read>(&effect.request);
+  if (read != nullptr) Step(SteadyNow(), quorum_queue::ReadNotSent{read->stream, read->session});
+}
+void RegionHostImpl::Do(replicator::RelayAppend& effect) {
+  directory_.relay->Append(effect.token, effect.stream, std::move(effect.run));
+}
+void RegionHostImpl::Do(replicator::LoadRelay& effect) {
+  relay_askers_.emplace_back();
+  directory_.relay->Load(effect.stream, effect.from, kRelayLoadBytes);
+}
+void RegionHostImpl::Do(replicator::FlushStore&) {
+  queues_.Flush(SteadyNow());  // what is to be sent must not wait for DrainRows
+  if (DrainRows()) return flusher_.Flush();
+  metrics_.ObserveFlush(0, false);
+  flush_end_ = FlushEnd::kFailed;
+  wakeup_->Wake();
+}
+void RegionHostImpl::Do(replicator::ReleaseRelay& effect) {
+  directory_.relay->Release(effect.stream, effect.through);
+}
+void RegionHostImpl::Do(replicator::AnswerTakeover& effect) {
+  takeovers_->Tell({effect.attempt, false, std::move(effect.positions)});
+}
+void RegionHostImpl::Do(replicator::ConfirmTakeover& effect) {
+  takeovers_->Tell({effect.attempt, true, {}});
+}
+void RegionHostImpl::Do(replicator::FetchRelay& effect) {
+  if (fetcher_.Ask(SteadyNow(), effect)) WaitForAll();
+}
+void RegionHostImpl::Do(replicator::Done& effect) {
+  if (effect.result.status.ok()) ++acknowledged_;
+  gateway_.OnDone(SteadyNow(), effect, &output_);
+}
+void RegionHostImpl::Do(replicator::News& effect) {
+  const Incarnation from = effect.stream.incarnation();
+  if (from != self_.incarnation && effect.written_at.count() > 0) {
+    metrics_.ObserveReplication(from, core::WallNow() - effect.written_at);
+  }
+  gateway_.OnNews(SteadyNow(), effect, &output_);
+}
+void RegionHostImpl::Do(replicator::MustStop& effect) {
+  if (why_stop_.ok()) why_stop_ = Status::Unavailable(effect.why);
+}
+void RegionHostImpl::Do(replicator::Note& effect) {
+  metrics_.CountNote(effect.kind);
+  watch_.Noted(SteadyNow(), effect);
+  if (effect.kind == "store_full") flusher_.SetFull(true);
+  if (effect.kind == "store_ok") flusher_.SetFull(false);
+}
+
+void RegionHostImpl::SendReplies() {
+  for (GatewayOutput::Reply& reply : output_.replies) {
+    const uint64_t bytes_max =
+        IsFront(front_key_, reply.peer) ? kFrontQueueBytesMax : kClientQueueBytesMax;
+    core::Frames frames = {core::SharedBytes(std::move(reply.bytes))};
+    if (clients_->Send(PeerIdOf(reply.peer), std::move(frames), bytes_max)) continue;
+    gateway_.ReplyRefused(reply.peer, reply.number);
+  }
+  clients_->Flush();
+  output_.replies.clear();
+  for (const Duration latency : output_.command_latencies) metrics_.ObserveCommand(latency);
+  output_.command_latencies.clear();
+}
+
+// Of all its shards, by what is applied.
+uint64_t RegionHostImpl::HighestId() const {
+  uint64_t highest = 0;
+  for (uint16_t shard = 0; shard < config_.shards; ++shard) {
+    const core::StreamId stream(self_.incarnation, core::ShardId(shard));
+    highest = std::max(highest, core::ReadNumber(rows_, core::IdsThroughKey(stream)));
+  }
+  return highest;
+}
+
+// ---- what others may know
+
+void RegionHostImpl::Publish(Instant now) {
+  next_publish_ = now + kPublishEvery;
+  BeginDigests();  // the disk may have room again
+  RegionFigures figures;
+  figures.now = now;
+  figures.started = started_;
+  figures.wall = core::WallNow();
+  figures.status = region_.Status();
+  EndAtCuts(core::LoadTakeovers(rows_), figures.now, &figures.status);
+  figures.ready = region_.ready();
+  figures.accepts_writes = fence_->AcceptsWrites().ok();
+  figures.lease_left = fence_->lease_left();
+  figures.region = &region_.stats();
+  figures.gateway = &gateway_.stats();
+  figures.commands_waiting = gateway_.commands_waiting();
+  figures.long_polls = gateway_.long_polls();
+  figures.acknowledged = acknowledged_;
+  figures.replies_dropped = clients_->dropped();
+  figures.connections_malformed = clients_->malformed();
+  figures.queue_sends_dropped = queues_.sends_dropped();
+  figures.queue_malformed = queues_.malformed();
+  figures.relay_bytes = directory_.relay->bytes();
+  figures.compaction_debt_bytes = directory_.store->CompactionDebtBytes();
+  if (const auto free = core::DiskFreeBytes(directory_.dir); free.ok()) {
+    figures.disk_free_bytes = *free;
+  }
+  metrics_.Update(figures);
+  keeper_->SetForeground(AppendsAreBusy(figures.status));
+  watch_.Look(now, figures.status);
+  groups_.Look(figures.status, keeper_->Status());
+  const uint64_t highest_id = HighestId();
+  ids_.Look(now, highest_id);
+  Step(now, replicator::UseIds{ids_.Above(highest_id)});
+  keeper_->SetWriters(OpenWritersOf(self_.incarnation, figures.status));
+  pulse_.Tell(ReadinessOf(figures.ready, figures.status));
+}
+
+}  // namespace
+
+Result<std::unique_ptr<RegionHost>> RegionHost::Open(core::Context& context,
+                                                     RegionHostOptions options) {
+  const core::RegionConfig* region = options.config.FindRegion(options.region);
+  if (region == nullptr) {
+    std::string known;
+    for (const core::RegionConfig& one : options.config.regions) {
+      known += (known.empty() ? "" : ", ") + one.name;
+    }
+    return Status::BadRequest(fmt::format("{} has no region {}; it has {}", options.config.file,
+                                          Quoted(options.region), known));
+  }
+  auto wakeup = std::make_unique<core::Wakeup>();
+  ASSIGN_OR_RETURN(
+      RegionDirectory directory,
+      OpenRegionDirectory(context, options.config, *region, [raw = wakeup.get()] { raw->Wake(); }));
+  ASSIGN_OR_RETURN(auto fence, RegionFence::Open(context, options.config, *region));
+  ASSIGN_OR_RETURN(auto takeovers, RegionTakeovers::Open(context, options.config, *region));
+  auto host =
+      std::make_unique<RegionHostImpl>(context, options, std::move(wakeup), std::move(directory),
+                                       std::move(fence), std::move(takeovers));
+  RETURN_IF_ERROR(host->Connect(context));
+  return Result<std::unique_ptr<RegionHost>>(std::move(host));
+}
+
+}  // namespace homeport::router

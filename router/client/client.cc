@@ -1,0 +1,380 @@
+#include "router/client/client.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/check.h"
+#include "core/io/clock.h"
+#include "core/io/files.h"
+#include "core/net/reconnects.h"
+#include "core/net/socket.h"
+#include "router/client/client_impl.h"
+#include "router/wire/sealed_identity.h"
+
+namespace homeport::router {
+
+using core::Duration;
+using core::Instant;
+using core::SteadyNow;
+
+namespace {
+
+// Sent to a region that says nothing; past that nothing more is queued for it.
+constexpr uint64_t kUnheardBytesMax = 64 << 20;
+// Messages taken from one socket before the others have their turn.
+constexpr int kReceivedPerTurn = 1024;
+// Waits are many and long; what one misses when its gateway dies, it asks for then.
+constexpr Duration kNewsAgainAfter = std::chrono::seconds(30);
+constexpr Duration kHelloAgainAfter = std::chrono::milliseconds(500);
+// What the preferred gateway is given at most before the others are asked too.
+constexpr Duration kPreferredAloneMax = std::chrono::seconds(2);
+constexpr size_t kRegionsMax = 1024;
+constexpr size_t kRegionsMetMax = 64;  // that are added while a client lives
+
+// For Poller, which takes a negative time as for ever.
+int64_t Microseconds(Duration duration) {
+  return std::max<int64_t>(0, std::chrono::ceil<std::chrono::microseconds>(duration).count());
+}
+
+// Answer to one of the hellos sent on `socket`, if it is there.
+std::optional<HelloAnswer> ReceiveHello(core::DealerSocket& socket, BlockedRegions* blocked) {
+  core::Frames frames;
+  while (socket.Receive(&frames)) {
+    if (frames.size() != 1) continue;
+    Result<Response> response = DecodeResponse(frames[0].view());
+    if (!response.ok()) continue;
+    auto* hello = std::get_if<HelloAnswer>(&response->body);
+    if (hello == nullptr) continue;
+    *blocked = std::move(response->blocked);
+    return std::move(*hello);
+  }
+  return std::nullopt;
+}
+
+Status CheckHello(const HelloAnswer& hello, const GatewayAddress& from) {
+  const auto is_itself = [&](const GatewayAddress& region) {
+    return region.region == hello.region && region.incarnation == hello.incarnation;
+  };
+  if (hello.shards == 0 || hello.regions.size() > kRegionsMax ||
+      std::count_if(hello.regions.begin(), hello.regions.end(), is_itself) != 1) {
+    return Status::BadRequest(
+        fmt::format("the gateway at {} does not describe a cluster it belongs to", from.endpoint));
+  }
+  if (!from.region.empty() && from.region != hello.region) {
+    return Status::BadRequest(fmt::format("the gateway at {} is of region {}, not of {}",
+                                          from.endpoint, hello.region, from.region));
+  }
+  return {};
+}
+
+// The regions a gateway told of, itself first, reached where it was reached.
+std::vector<GatewayAddress> RegionsOf(const HelloAnswer& hello, const std::string& endpoint) {
+  std::vector<GatewayAddress> regions;
+  regions.push_back({hello.region, hello.incarnation, endpoint});
+  for (const GatewayAddress& region : hello.regions) {
+    if (region.incarnation != hello.incarnation) regions.push_back(region);
+  }
+  return regions;
+}
+
+Status NoGateway(const ClientOptions& options, Duration timeout) {
+  std::string asked;
+  for (const GatewayAddress& gateway : options.gateways) {
+    asked += (asked.empty() ? "" : ", ") + gateway.endpoint;
+  }
+  return Status::Unavailable(
+      fmt::format("no gateway answered within {} ms (asked: {}); is the cluster running?",
+                  std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count(), asked));
+}
+
+// One DEALER socket per region, and real time.
+class SocketLinks : public ClientLinks {
+ public:
+  explicit SocketLinks(std::string operator_secret)
+      : operator_secret_(std::move(operator_secret)) {}
+
+  Result<std::unique_ptr<core::DealerSocket>> NewSocket(const std::string& endpoint) {
+    core::PeerId identity;
+    if (!operator_secret_.empty()) {
+      identity = NewSealedId(core::SnapshotKey::FromSecret(operator_secret_), SealedRole::kOperator,
+                             core::RandomBits());
+    }
+    return core::DealerSocket::Connect(context_, endpoint, kResponseBytesMax,
+                                       core::WhenDown::kQueue, identity);
+  }
+  void Add(Incarnation region, std::unique_ptr<core::DealerSocket> socket) {
+    Link& link = links_[region];
+    link.socket = std::move(socket);
+    link.reconnects = core::Reconnects::Watch(context_, *link.socket);
+    poller_.Add(link.socket->pollable());
+    poller_.Add(link.reconnects->pollable());
+  }
+
+  Instant Now() const override { return SteadyNow(); }
+  Status Connect(const GatewayAddress& region) override {
+    if (links_.contains(region.incarnation)) return {};
+    ASSIGN_OR_RETURN(auto socket, NewSocket(region.endpoint));
+    Add(region.incarnation, std::move(socket));
+    return {};
+  }
+  bool Send(Incarnation region, std::string bytes) override {
+    const auto at = links_.find(region);
+    if (at == links_.end()) return false;
+    Link& link = at->second;
+    if (link.bytes_unheard + bytes.size() > kUnheardBytesMax) return false;
+    const size_t size = bytes.size();
+    if (!link.socket->Send({core::SharedBytes(std::move(bytes))})) return false;
+    link.bytes_unheard += size;
+    return true;
+  }
+  void Wait(Duration wait) override { poller_.Wait(Microseconds(wait)); }
+  void Receive(Calls* calls, CallsOutput* out) override {
+    core::Frames frames;
+    for (auto& [incarnation, link] : links_) {
+      const bool is_back = link.reconnects->Take();
+      if (link.reconnects->TakeLost()) calls->Disconnected(Now(), incarnation);
+      if (is_back) calls->Reconnected(Now(), incarnation, out);
+      for (int i = 0; i < kReceivedPerTurn && link.socket->Receive(&frames); ++i) {
+        link.bytes_unheard = 0;
+        // A gateway answers in one frame; anything else is as malformed as no bytes at all.
+        calls->Receive(Now(), incarnation, frames.size() == 1 ? frames[0].view() : "", out);
+      }
+    }
+  }
+
+ private:
+  struct Link {
+    std::unique_ptr<core::DealerSocket> socket;
+    std::unique_ptr<core::Reconnects> reconnects;  // of the socket
+    uint64_t bytes_unheard = 0;                    // sent since anything came back
+  };
+
+  const std::string operator_secret_;
+  core::Context context_;
+  std::map<Incarnation, Link> links_;
+  core::Poller poller_;
+};
+
+// Says hello to the gateways given, the preferred one first; whoever answers first is taken.
+Result<ClientImpl::Connected> SayHello(const ClientOptions& options,
+                                       const std::vector<GatewayAddress>& gateways) {
+  ClientImpl::Connected connected;
+  auto links = std::make_unique<SocketLinks>(options.operator_secret);
+  const Duration timeout = options.connect_timeout.value_or(options.timeout);
+  const Instant start = SteadyNow();
+  const Instant others_at = start + std::min(kPreferredAloneMax, timeout / 3);
+  std::vector<std::unique_ptr<core::DealerSocket>> sockets;
+  core::Poller poller;
+  Instant next_hello = start;
+  for (uint64_t number = 1; SteadyNow() < start + timeout;) {
+    const bool alone = SteadyNow() < others_at;
+    while (sockets.size() < (alone ? 1 : gateways.size())) {
+      ASSIGN_OR_RETURN(auto socket, links->NewSocket(gateways[sockets.size()].endpoint));
+      poller.Add(socket->pollable());
+      sockets.push_back(std::move(socket));
+      next_hello = SteadyNow();
+    }
+    if (SteadyNow() >= next_hello) {
+      for (const auto& socket : sockets) {
+        socket->Send({core::SharedBytes(EncodeRequest(number++, HelloRequest{}))});
+      }
+      next_hello = SteadyNow() + kHelloAgainAfter;
+    }
+    poller.Wait(
+        Microseconds(std::min(next_hello, alone ? others_at : start + timeout) - SteadyNow()));
+    for (size_t i = 0; i < sockets.size(); ++i) {
+      auto hello = ReceiveHello(*sockets[i], &connected.blocked);
+      if (!hello) continue;
+      RETURN_IF_ERROR(CheckHello(*hello, gateways[i]));
+      connected.regions = RegionsOf(*hello, gateways[i].endpoint);
+      for (GatewayAddress& region : connected.regions) {
+        const auto given = std::find_if(gateways.begin(), gateways.end(), [&](const auto& one) {
+          return one.region == region.region && &one != &gateways[i];
+        });
+        if (given != gateways.end()) region.endpoint = given->endpoint;
+      }
+      links->Add(hello->incarnation, std::move(sockets[i]));
+      connected.links = std::move(links);
+      connected.hello = std::move(*hello);
+      return connected;
+    }
+  }
+  return NoGateway(options, timeout);
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Client>> Client::Connect(ClientOptions options) {
+  if (options.gateways.empty()) {
+    return Status::BadRequest("no gateway given: say where a region's gateway listens");
+  }
+  std::vector<GatewayAddress> gateways = options.gateways;
+  const auto preferred =
+      std::find_if(gateways.begin(), gateways.end(), [&](const GatewayAddress& gateway) {
+        return options.region.empty() || gateway.region == options.region;
+      });
+  if (preferred == gateways.end()) {
+    return Status::BadRequest(
+        fmt::format("no gateway of region {} is among those given", options.region));
+  }
+  std::rotate(gateways.begin(), preferred, preferred + 1);
+  ASSIGN_OR_RETURN(ClientImpl::Connected connected, SayHello(options, gateways));
+  connected.random = core::RandomBits();
+  for (const GatewayAddress& region : connected.regions) {
+    RETURN_IF_ERROR(connected.links->Connect(region));
+  }
+  return std::unique_ptr<Client>(
+      std::make_unique<ClientImpl>(std::move(options), std::move(connected)));
+}
+
+ClientImpl::ClientImpl(ClientOptions options, Connected connected)
+    : options_(std::move(options)),
+      regions_(std::move(connected.regions)),
+      shards_(connected.hello.shards),
+      links_(std::move(connected.links)),
+      calls_({.homes_from_ids = options_.homes_from_ids, .seed = connected.random}, regions_),
+      next_client_message_(connected.random) {
+  calls_.Learn(Now(), connected.blocked);
+  regions_.reserve(regions_.size() + kRegionsMetMax);
+}
+
+void ClientImpl::Meet(const std::vector<GatewayAddress>& regions) {
+  for (const GatewayAddress& region : regions) {
+    const auto known = std::find_if(regions_.begin(), regions_.end(), [&](const auto& one) {
+      return one.incarnation == region.incarnation;
+    });
+    if (known != regions_.end()) {
+      known->region = region.region;
+      continue;
+    }
+    GatewayAddress to = region;
+    for (const GatewayAddress& given : options_.gateways) {
+      if (given.region == to.region) to.endpoint = given.endpoint;
+    }
+    if (regions_.size() == regions_.capacity()) continue;
+    if (links_->Connect(to).ok()) {
+      regions_.push_back(to);
+    } else {
+      unmet_.push_back(region);
+    }
+  }
+}
+
+// Returns how many calls finished.
+size_t ClientImpl::CarryOut() {
+  // Callbacks may start calls: what they ask to send is carried out too.
+  size_t finished = 0;
+  Meet(std::exchange(unmet_, {}));
+  while (!output_.sends.empty() || !output_.finished.empty() || !output_.redirects.empty() ||
+         !output_.greet.empty() || !output_.regions.empty() || !output_.inquiries.empty()) {
+    CallsOutput output = std::exchange(output_, {});
+    Meet(output.regions);
+    for (const Incarnation region : output.greet) {
+      links_->Send(region, EncodeRequest(0, HelloRequest{}));
+    }
+    for (CallsOutput::Send& inquiry : output.inquiries) {
+      links_->Send(inquiry.region, std::move(inquiry.bytes));
+    }
+    for (CallsOutput::Send& send : output.sends) {
+      if (!links_->Send(send.region, std::move(send.bytes))) {
+        calls_.SendRefused(Now(), send.number);
+      }
+    }
+    for (const CallsOutput::Redirect& redirect : output.redirects) {
+      if (options_.on_moved) {
+        options_.on_moved(RegionName(redirect.from), RegionName(redirect.to), redirect.subject);
+      }
+    }
+    for (CallsOutput::Finished& call : output.finished) {
+      ++finished;
+      if (awaited_ == call.call) {
+        awaited_answer_ = std::move(call.answer);
+        continue;
+      }
+      const auto at = callbacks_.find(call.call);
+      if (at == callbacks_.end()) continue;
+      const auto callback = std::move(at->second);
+      callbacks_.erase(at);
+      callback(call.answer);
+    }
+  }
+  return finished;
+}
+
+size_t ClientImpl::Turn(Duration wait) {
+  size_t finished = CarryOut();
+  const Instant now = Now();
+  if (const auto next = calls_.NextDeadline()) wait = std::min(wait, *next - now);
+  if (!later_.empty()) wait = std::min(wait, later_.begin()->first - now);
+  links_->Wait(finished > 0 ? Duration(0) : wait);
+  links_->Receive(&calls_, &output_);
+  calls_.Tick(Now(), &output_);
+  finished += DoWhatIsDue();
+  return finished + CarryOut();
+}
+
+size_t ClientImpl::DoWhatIsDue() {
+  const Instant now = Now();
+  size_t done = 0;
+  for (; !later_.empty() && later_.begin()->first <= now; ++done) {
+    const auto due = later_.extract(later_.begin());
+    due.mapped()();
+  }
+  return done;
+}
+
+Result<ResponseBody> ClientImpl::AskAny(const Route& route, RequestBody body, Instant deadline) {
+  CHECK(!awaited_, "a callback calls nothing that blocks");
+  awaited_ = calls_.Start(Now(), route, std::move(body), deadline, &output_);
+  while (!awaited_answer_) Turn(std::chrono::seconds(1));
+  awaited_.reset();
+  Result<ResponseBody> answer = std::move(*awaited_answer_);
+  awaited_answer_.reset();
+  return answer;
+}
+
+void ClientImpl::SendAsync(Uin from, ClientMessageId id, Uin to, bool to_group,
+                           std::string_view body, SentCallback callback) {
+  const CallId call = calls_.Start(Now(), HomeOf(from),
+                                   core::SendMessage{from, id, to, to_group, std::string(body)},
+                                   Deadline(), &output_);
+  callbacks_.emplace(call, [callback = std::move(callback)](const Result<ResponseBody>& answer) {
+    const Result<SentAnswer> sent = Expected<SentAnswer>(answer);
+    callback(sent.ok() ? Result<MessageId>(sent->message) : sent.status());
+  });
+}
+
+void ClientImpl::ChangeAsync(const core::ChangeCommand& command, ChangedCallback callback) {
+  const CallId call =
+      calls_.Start(Now(), HomeOf(core::SubjectOf(command)), Once(command), Deadline(), &output_);
+  callbacks_.emplace(call, [callback = std::move(callback)](const Result<ResponseBody>& answer) {
+    const Result<ChangedAnswer> changed = Expected<ChangedAnswer>(answer);
+    callback(changed.ok() ? Result<bool>(changed->changed) : changed.status());
+  });
+}
+
+void ClientImpl::AwaitNews(Uin user, core::DeviceNumber device, const std::string& snapshot,
+                           Duration wait, NewsCallback callback,
+                           std::vector<RecordsPlace> records) {
+  const Instant until = Now() + wait;
+  AwaitNewsRequest request{user, device, snapshot, 0, std::move(records), true};
+  const CallId call = calls_.Start(Now(),
+                                   {.kind = Route::Kind::kHome,
+                                    .region = {},
+                                    .subject = user,
+                                    .hold_until = until,
+                                    .resend_after = kNewsAgainAfter},
+                                   std::move(request), until + options_.timeout, &output_);
+  callbacks_.emplace(call, [callback = std::move(callback)](const Result<ResponseBody>& answer) {
+    callback(Expected<NewsAnswer>(answer));
+  });
+}
+
+void ClientImpl::Poll(Duration wait) {
+  const Instant end = Now() + wait;
+  while (Turn(end - Now()) == 0 && Now() < end) {
+  }
+}
+
+}  // namespace homeport::router

@@ -1,0 +1,223 @@
+#include "router/front/front_hub.h"
+
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/post.hpp>
+#include <utility>
+
+#include "core/io/clock.h"
+#include "core/io/files.h"
+#include "core/net/reconnects.h"
+#include "router/wire/sealed_identity.h"
+
+namespace homeport::router {
+
+namespace asio = boost::asio;
+using core::Incarnation;
+using core::Result;
+using core::Status;
+using core::SteadyNow;
+
+namespace {
+
+constexpr auto kMakeMax = std::chrono::seconds(10);  // an account
+constexpr size_t kMakingMax = 1000;
+// One address may ask as fast as so many connections: there may be many people behind it.
+constexpr uint32_t kConnectionsOfAddress = 10;
+
+prometheus::Gauge& Gauge(const HttpFrontOptions& options, const std::string& name,
+                         const std::string& help) {
+  return prometheus::BuildGauge()
+      .Name("homeport_api_" + name)
+      .Help(help)
+      .Register(*options.registry)
+      .Add({{"region", options.region}});
+}
+
+prometheus::Counter& Counter(const HttpFrontOptions& options, const std::string& name,
+                             const std::string& help) {
+  return prometheus::BuildCounter()
+      .Name("homeport_api_" + name)
+      .Help(help)
+      .Register(*options.registry)
+      .Add({{"region", options.region}});
+}
+
+// This region's gateway as the front reaches it, the others as all clients do. Sealed, since it
+// asks for all who come here, and the front limits them itself.
+ClientOptions MakerOptions(const HttpFrontOptions& options) {
+  ClientOptions maker;
+  maker.gateways.push_back({options.region, {}, options.gateway});
+  for (const core::RegionConfig& region : options.config.regions) {
+    if (region.name != options.region) maker.gateways.push_back({region.name, {}, region.gateway});
+  }
+  maker.timeout = kMakeMax;
+  maker.operator_secret = options.config.secret;
+  return maker;
+}
+
+ForwarderOptions ForwarderOptionsOf(const core::ClusterConfig& config, Incarnation self) {
+  ForwarderOptions options;
+  options.self = self;
+  for (const core::RegionConfig& region : config.regions)
+    options.regions.insert(region.incarnation);
+  return options;
+}
+
+}  // namespace
+
+FrontMeters::FrontMeters(const HttpFrontOptions& options)
+    : connections(Gauge(options, "connections", "HTTP and WebSocket connections.")),
+      streams(Gauge(options, "streams", "WebSocket connections.")),
+      requests(Counter(options, "requests_total", "HTTP requests.")),
+      forwarded(Counter(options, "forwarded_total", "HTTP requests passed on to another region.")),
+      messages(Counter(options, "stream_messages_total", "Messages of clients on streams.")),
+      errors(Counter(options, "errors_total", "HTTP requests answered by an error.")),
+      malformed(Counter(options, "malformed_total", "Connections ended by what is no HTTP.")),
+      refused(Counter(options, "refused_total", "Connections refused: there are too many.")),
+      limited(Counter(options, "limited_total", "Requests refused: faster than is allowed.")),
+      slow(Counter(options, "slow_readers_total", "Streams ended: their client did not read.")),
+      upstream(Counter(options, "upstream_malformed_total", "Answers that could not be read.")) {}
+
+// The socket to one region's gateway; it wakes the hub.
+class FrontHub::Line {
+ public:
+  Line(FrontHub* hub, std::unique_ptr<core::DealerSocket> socket)
+      : dealer(std::move(socket)),
+        reconnects(core::Reconnects::Watch(hub->context_, *dealer)),
+        hub_(hub),
+        fd_(hub->io, dealer->fd()),
+        reconnects_fd_(hub->io, reconnects->fd()) {
+    Watch(&fd_);
+    Watch(&reconnects_fd_);
+  }
+  ~Line() {  // the descriptors are ZeroMQ's
+    fd_.release();
+    reconnects_fd_.release();
+  }
+
+  const std::unique_ptr<core::DealerSocket> dealer;
+  const std::unique_ptr<core::Reconnects> reconnects;
+
+ private:
+  using Descriptor = asio::posix::stream_descriptor;
+
+  void Watch(Descriptor* fd) {
+    fd->async_wait(Descriptor::wait_read, [this, fd](boost::system::error_code failed) {
+      if (failed) return;
+      hub_->CarryOut();
+      Watch(fd);
+    });
+  }
+
+  FrontHub* const hub_;
+  Descriptor fd_;
+  Descriptor reconnects_fd_;
+};
+
+FrontHub::FrontHub(core::Context& context, HttpFrontOptions o)
+    : options(std::move(o)),
+      meters(options),
+      addresses(kConnectionsOfAddress * options.config.api_rate),
+      context_(context),
+      self_(options.config.FindRegion(options.region)->incarnation),
+      forwarder_(ForwarderOptionsOf(options.config, self_)),
+      maker_(MakerOptions(options)) {}
+
+FrontHub::~FrontHub() = default;
+
+Status FrontHub::Connect() {
+  return Connect(self_);
+}
+
+Status FrontHub::Connect(Incarnation region) {
+  const core::ClusterConfig& config = options.config;
+  const bool is_own = region == self_;
+  const std::string endpoint =
+      is_own ? options.gateway
+             : config.SeenFrom(options.region, config.FindRegion(region)->gateway);
+  // Another region may be away for days, and is not to get then what was given up long ago.
+  const auto when_down = is_own ? core::WhenDown::kQueue : core::WhenDown::kDrop;
+  const core::PeerId identity = NewSealedId(core::SnapshotKey::FromSecret(config.secret),
+                                            SealedRole::kFront, core::RandomBits());
+  ASSIGN_OR_RETURN(auto dealer, core::DealerSocket::Connect(context_, endpoint, kResponseBytesMax,
+                                                            when_down, identity));
+  lines_[region] = std::make_unique<Line>(this, std::move(dealer));
+  return {};
+}
+
+uint64_t FrontHub::Ask(const RequestBody& request, WhenMoved when_moved, Answered answered) {
+  const uint64_t number = forwarder_.Ask(SteadyNow(), request, when_moved, &output_);
+  answered_.emplace(number, std::move(answered));
+  asio::post(io, [this] { CarryOut(); });
+  return number;
+}
+
+void FrontHub::Cancel(uint64_t number) {
+  if (answered_.erase(number) > 0) forwarder_.Cancel(SteadyNow(), number, &output_);
+  asio::post(io, [this] { CarryOut(); });
+}
+
+void FrontHub::Make(NewAccount account, Answered answered) {
+  if (making_.size() >= kMakingMax) {
+    return answered(Status::Overloaded(1000, "too many accounts are being made here; try again"),
+                    {});
+  }
+  if (account.home_region.empty()) account.home_region = options.region;
+  const uint64_t number = next_making_++;
+  making_.emplace(number, std::move(answered));
+  maker_.Make(std::move(account), [this, number](const Result<AccountView>& made) {
+    ResponseBody body = made.ok() ? ResponseBody(ResolvedAnswer{*made, {}}) : made.status();
+    asio::post(
+        io, [this, number, body = std::move(body)] { making_.extract(number).mapped()(body, {}); });
+  });
+}
+
+void FrontHub::Tick() {
+  CarryOut();  // first, so that a region whose answers lie here is not taken for silent
+  forwarder_.Tick(SteadyNow(), &output_);
+  CarryOut();
+  const auto malformed = static_cast<double>(forwarder_.malformed());
+  meters.upstream.Increment(malformed - meters.upstream.Value());
+}
+
+std::optional<std::string> FrontHub::AllowedOrigin(std::string_view origin) const {
+  std::string_view allowed = options.config.api_origins;
+  if (origin.empty() || allowed == "*") return std::string(origin);
+  while (!allowed.empty()) {
+    const size_t comma = std::min(allowed.find(','), allowed.size());
+    std::string_view one = allowed.substr(0, comma);
+    while (one.starts_with(' ')) one.remove_prefix(1);
+    while (one.ends_with(' ')) one.remove_suffix(1);
+    if (one == origin) return std::string(origin);
+    allowed.remove_prefix(std::min(comma + 1, allowed.size()));
+  }
+  return std::nullopt;
+}
+
+// What cannot be sent now is sent again; a region that cannot be connected to is a silent one.
+void FrontHub::Send(ForwarderOutput::Send send) {
+  if (!lines_.contains(send.to) && !Connect(send.to).ok()) return;
+  lines_.at(send.to)->dealer->Send({core::SharedBytes(std::move(send.bytes))});
+}
+
+void FrontHub::CarryOut() {
+  // ZeroMQ's descriptor tells of changes only, so all that is there is taken each time.
+  core::Frames frames;
+  while (true) {
+    for (auto& send : std::exchange(output_.sends, {})) Send(std::move(send));
+    const core::Instant now = SteadyNow();
+    for (const auto& [region, line] : lines_) {
+      if (line->reconnects->Take()) forwarder_.Reconnected(now, region, &output_);
+      while (line->dealer->Receive(&frames)) {
+        forwarder_.Receive(now, region, frames.size() == 1 ? frames[0].view() : "", &output_);
+      }
+    }
+    if (output_.answered.empty() && output_.sends.empty()) return;
+    for (const auto& answer : std::exchange(output_.answered, {})) {
+      const auto waiting = answered_.extract(answer.number);
+      if (!waiting.empty()) waiting.mapped()(answer.body, answer.forwarded_to);
+    }
+  }
+}
+
+}  // namespace homeport::router

@@ -1,0 +1,87 @@
+// FrontHub: what all connections of an HTTP front share: its loop, its meters, and its sockets to
+// the gateways of the regions.
+//
+// The driver of a Forwarder and of an AccountMaker. Used by the front's thread.
+#pragma once
+
+#include <prometheus/counter.h>
+#include <prometheus/gauge.h>
+
+#include <boost/asio/io_context.hpp>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+
+#include "router/api/forwarder.h"
+#include "router/front/account_maker.h"
+#include "router/front/http_front.h"
+#include "router/requests/token_bucket.h"
+
+namespace homeport::router {
+
+struct FrontMeters {
+  explicit FrontMeters(const HttpFrontOptions& options);
+
+  prometheus::Gauge& connections;
+  prometheus::Gauge& streams;
+  prometheus::Counter& requests;
+  prometheus::Counter& forwarded;
+  prometheus::Counter& messages;
+  prometheus::Counter& errors;
+  prometheus::Counter& malformed;
+  prometheus::Counter& refused;
+  prometheus::Counter& limited;
+  prometheus::Counter& slow;
+  prometheus::Counter& upstream;
+};
+
+class FrontHub {
+ public:
+  // `forwarded_to`: as ForwarderOutput's.
+  using Answered = std::function<void(const ResponseBody&, core::Incarnation forwarded_to)>;
+
+  // `context` outlives it. REQUIRES: the configuration has the front's region.
+  FrontHub(core::Context& context, HttpFrontOptions options);
+  ~FrontHub();
+
+  // To the own region, before all else; others are connected to when they are needed.
+  core::Status Connect();
+  // `answered` is called later, once, unless it is cancelled.
+  uint64_t Ask(const RequestBody& request, WhenMoved when_moved, Answered answered);
+  void Cancel(uint64_t number);
+  // `answered` is called once.
+  void Make(NewAccount account, Answered answered);
+  void Tick();
+
+  // Empty: no page asks. nullopt: a page that may not.
+  std::optional<std::string> AllowedOrigin(std::string_view origin) const;
+
+  const HttpFrontOptions options;
+  FrontMeters meters;
+  KeyedBuckets addresses;
+  std::unordered_map<uint64_t, size_t> connections_of;  // by address; outlives the handlers of `io`
+  boost::asio::io_context io{1};
+
+ private:
+  class Line;
+
+  core::Status Connect(core::Incarnation region);
+  void Send(ForwarderOutput::Send send);
+  void CarryOut();
+
+  core::Context& context_;
+  const core::Incarnation self_;
+  std::map<core::Incarnation, std::unique_ptr<Line>> lines_;
+  Forwarder forwarder_;
+  ForwarderOutput output_;
+  std::unordered_map<uint64_t, Answered> answered_;  // never iterated
+  std::unordered_map<uint64_t, Answered> making_;    // likewise
+  uint64_t next_making_ = 1;
+  AccountMaker maker_;  // last: its thread uses the above
+};
+
+}  // namespace homeport::router

@@ -1,0 +1,196 @@
+#include "router/front/gateway_host.h"
+
+#include <fmt/format.h>
+#include <prometheus/counter.h>
+#include <prometheus/gauge.h>
+#include <prometheus/registry.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/io/clock.h"
+#include "core/io/files.h"
+#include "core/io/log.h"
+#include "core/net/reconnects.h"
+#include "core/net/zmtp_router.h"
+#include "core/os/http.h"
+#include "router/front/gateway_door.h"
+#include "router/front/http_front.h"
+#include "router/wire/client_peers.h"
+#include "router/wire/renumber.h"
+#include "router/wire/sealed_identity.h"
+#include "router/wire/wire.h"
+
+namespace homeport::router {
+
+using core::Duration;
+using core::Instant;
+using core::Result;
+using core::Status;
+using core::SteadyNow;
+
+namespace {
+
+constexpr int kTakenPerTurn = 1000;
+constexpr Duration kStopLookedAtEvery = std::chrono::milliseconds(50);
+constexpr Duration kLookEvery = std::chrono::seconds(1);
+constexpr Duration kSilentMax = std::chrono::seconds(5);
+constexpr uint64_t kClientQueueBytesMax = 4 << 20;  // replies (region_host.cc)
+constexpr uint64_t kUnsentBytesMax = 64 << 20;      // requests
+constexpr uint64_t kOwnNumber = 0;                  // of no client's request
+
+class GatewayHostImpl final : public GatewayHost {
+ public:
+  explicit GatewayHostImpl(GatewayHostOptions options)
+      : options_(std::move(options)), door_({.connection_rate = options_.config.connection_rate}) {}
+
+  Status Connect(core::Context& context) {
+    const std::string& upstream = options_.config.FindRegion(options_.region)->gateway;
+    const auto key = core::SnapshotKey::FromSecret(options_.config.secret);
+    ASSIGN_OR_RETURN(clients_, core::ZmtpRouter::Listen({options_.endpoint, kRequestBytesMax}));
+    ASSIGN_OR_RETURN(upstream_, core::DealerSocket::Connect(
+                                    context, upstream, kResponseBytesMax, core::WhenDown::kQueue,
+                                    NewSealedId(key, SealedRole::kFront, core::RandomBits())));
+    poller_.Add(clients_->pollable());
+    poller_.Add(upstream_->pollable());
+    reconnects_ = core::Reconnects::Watch(context, *upstream_);
+    poller_.Add(reconnects_->pollable());
+    HttpFrontOptions front;
+    front.config = options_.config;
+    front.region = options_.region;
+    front.address = options_.api;
+    front.gateway = upstream;
+    front.registry = registry_;
+    ASSIGN_OR_RETURN(front_, HttpFront::Start(context, std::move(front)));
+    ASSIGN_OR_RETURN(http_, core::HttpServer::Start(
+                                options_.http, registry_, [] { return core::Health{}; },
+                                [this] { return Ready(); }));
+    core::LogInfo("gateway_started", {{"region", options_.region},
+                                      {"gateway", endpoint()},
+                                      {"api", api()},
+                                      {"http", http()},
+                                      {"upstream", upstream}});
+    return {};
+  }
+
+  void Run(const std::atomic<bool>& stop) override {
+    while (!stop) {
+      poller_.Wait(std::chrono::ceil<std::chrono::microseconds>(kStopLookedAtEvery).count());
+      const Instant now = SteadyNow();
+      Turn(now);
+      if (now >= next_look_) Look(now);
+    }
+  }
+  const std::string& endpoint() const override { return clients_->endpoint(); }
+  const std::string& api() const override { return front_->address(); }
+  const std::string& http() const override { return http_->address(); }
+
+ private:
+  void Turn(Instant now) {
+    core::PeerId id;
+    core::Frames frames;
+    for (int i = 0; i < kTakenPerTurn && clients_->Receive(&id, &frames); ++i) {
+      const auto peer = ClientPeerOf(id);
+      const bool sane = peer && frames.size() == 1;
+      door_.SetCongested(*unsent_bytes_ >= kUnsentBytesMax);
+      door_.OnRequest(now, peer.value_or(ClientPeer()),
+                      sane ? std::string(frames[0].view()) : std::string(), &output_);
+      SendRequests();
+    }
+    for (int i = 0; i < kTakenPerTurn && upstream_->Receive(&frames); ++i) {
+      heard_ = now.time_since_epoch().count();
+      std::string bytes(frames.size() == 1 ? frames[0].view() : "");
+      if (NumberOf(bytes) != kOwnNumber) door_.OnAnswer(std::move(bytes), &output_);
+    }
+    if (reconnects_->Take()) door_.Reconnected(&output_);
+    SendReplies();
+    output_ = {};
+  }
+  // What cannot be sent is asked for again by the client. ZeroMQ bounds its queue by the number of
+  // messages alone; it lets go of their bytes when they are written.
+  void SendRequests() {
+    for (std::string& bytes : std::exchange(output_.requests, {})) {
+      *unsent_bytes_ += bytes.size();
+      const auto release = [unsent = unsent_bytes_](const std::string* sent) {
+        *unsent -= sent->size();
+        delete sent;
+      };
+      const std::shared_ptr<const std::string> owner(new std::string(std::move(bytes)), release);
+      upstream_->Send({core::SharedBytes(owner, *owner)});
+    }
+  }
+  // What is dropped is asked for again by the client.
+  void SendReplies() {
+    for (DoorOutput::Reply& reply : output_.replies) {
+      clients_->Send(PeerIdOf(reply.peer), {core::SharedBytes(std::move(reply.bytes))},
+                     kClientQueueBytesMax);
+    }
+    clients_->Flush();
+  }
+  void Look(Instant now) {
+    next_look_ = now + kLookEvery;
+    door_.Tick(now);
+    upstream_->Send({core::SharedBytes(EncodeRequest(kOwnNumber, HelloRequest{}))});
+    const DoorStats& stats = door_.stats();
+    RaiseTo("requests_total", "Requests passed on, or refused.", stats.requests);
+    RaiseTo("answers_total", "Answers passed back.", stats.answers);
+    RaiseTo("malformed_total", "Messages dropped: they have no number.", stats.malformed);
+    RaiseTo("malformed_connections_total", "Connections ended by what is no message.",
+            clients_->malformed());
+    RaiseTo("limited_total", "Requests refused: faster than is allowed.", stats.limited);
+    RaiseTo("overloaded_total", "Requests refused: too many are under way.", stats.overloaded);
+    RaiseTo("dropped_total", "Messages that could not be sent.",
+            clients_->dropped() + upstream_->dropped());
+    prometheus::BuildGauge()
+        .Name("homeport_door_waiting")
+        .Help("Requests without an answer yet.")
+        .Register(*registry_)
+        .Add({{"region", options_.region}})
+        .Set(static_cast<double>(door_.waiting()));
+  }
+  void RaiseTo(const std::string& name, const std::string& help, uint64_t total) {
+    prometheus::Counter& counter = prometheus::BuildCounter()
+                                       .Name("homeport_door_" + name)
+                                       .Help(help)
+                                       .Register(*registry_)
+                                       .Add({{"region", options_.region}});
+    counter.Increment(static_cast<double>(total) - counter.Value());
+  }
+  // From the HTTP server's threads.
+  core::Health Ready() const {
+    const int64_t heard = heard_;
+    if (heard != 0 && SteadyNow().time_since_epoch() - Duration(heard) < kSilentMax) return {};
+    return {false, fmt::format("the gateway of region {} does not answer", options_.region)};
+  }
+
+  const GatewayHostOptions options_;
+  const std::shared_ptr<prometheus::Registry> registry_ = std::make_shared<prometheus::Registry>();
+  GatewayDoor door_;
+  DoorOutput output_;
+  // Shared with ZeroMQ's thread, which may outlive this.
+  const std::shared_ptr<std::atomic<uint64_t>> unsent_bytes_ =
+      std::make_shared<std::atomic<uint64_t>>(0);
+  std::unique_ptr<core::ZmtpRouter> clients_;
+  std::unique_ptr<core::DealerSocket> upstream_;
+  std::unique_ptr<core::Reconnects> reconnects_;
+  core::Poller poller_;
+  std::atomic<int64_t> heard_ = 0;
+  Instant next_look_;
+  std::unique_ptr<HttpFront> front_;
+  std::unique_ptr<core::HttpServer> http_;  // last: its threads ask the above
+};
+
+}  // namespace
+
+Result<std::unique_ptr<GatewayHost>> GatewayHost::Open(core::Context& context,
+                                                       GatewayHostOptions options) {
+  if (options.config.FindRegion(options.region) == nullptr) {
+    return Status::BadRequest(
+        fmt::format("{} has no region {}", options.config.file, options.region));
+  }
+  auto host = std::make_unique<GatewayHostImpl>(std::move(options));
+  RETURN_IF_ERROR(host->Connect(context));
+  return std::unique_ptr<GatewayHost>(std::move(host));
+}
+
+}  // namespace homeport::router

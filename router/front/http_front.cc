@@ -1,0 +1,580 @@
+#include "router/front/http_front.h"
+
+#include <fmt/format.h>
+#include <prometheus/counter.h>
+#include <prometheus/gauge.h>
+
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/write.hpp>
+#include <boost/beast/core.hpp>
+#include <boost/beast/http.hpp>
+#include <boost/beast/websocket.hpp>
+#include <deque>
+#include <thread>
+#include <unordered_map>
+#include <utility>
+
+#include "core/check.h"
+#include "core/io/clock.h"
+#include "core/io/files.h"
+#include "core/io/log.h"
+#include "core/net/listen_address.h"
+#include "router/api/api.h"
+#include "router/api/stream_session.h"
+#include "router/front/front_hub.h"
+#include "router/requests/token_bucket.h"
+
+namespace homeport::router {
+
+namespace asio = boost::asio;
+namespace beast = boost::beast;
+namespace http = beast::http;
+namespace websocket = beast::websocket;
+using asio::ip::tcp;
+using boost::system::error_code;
+using core::ClusterConfig;
+using core::Json;
+using core::Result;
+using core::Status;
+using core::SteadyNow;
+
+namespace {
+
+constexpr size_t kHeadBytesMax = 8 << 10;
+constexpr size_t kBufferBytesMax = 16 << 10;  // of what is read and not yet parsed
+constexpr size_t kConnectionsPerRate = 100;   // of one address, for each of api_rate
+constexpr auto kQuietMax = std::chrono::seconds(60);
+constexpr auto kHandshakeMax = std::chrono::seconds(10);
+constexpr auto kCloseMax = std::chrono::seconds(2);
+constexpr size_t kLingerBytesMax = 4 << 20;
+constexpr size_t kReadAheadBytes = 512;  // at once, while a request is held
+constexpr auto kTickEvery = std::chrono::milliseconds(50);
+constexpr auto kAcceptAgainAfter = std::chrono::milliseconds(100);
+constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
+constexpr const char* kJsonType = "application/json";
+constexpr const char* kProblemType = "application/problem+json";
+constexpr const char* kForwardField = "Homeport-Forward";
+constexpr const char* kHomeField = "Homeport-Home";
+
+// Whose requests count together: of IPv6 a client has 64 bits to choose from.
+uint64_t AddressOf(const tcp::socket& socket) {
+  error_code failed;
+  const asio::ip::address address = socket.remote_endpoint(failed).address();
+  if (failed) return 0;
+  if (address.is_v4()) return address.to_v4().to_uint();
+  const asio::ip::address_v6 v6 = address.to_v6();
+  if (v6.is_v4_mapped()) return asio::ip::make_address_v4(asio::ip::v4_mapped, v6).to_uint();
+  uint64_t network = 0;
+  for (size_t i = 0; i < sizeof network; ++i) network = network << 8 | v6.to_bytes()[i];
+  return network;
+}
+
+// One of the streams or connections, as long as it lives.
+class Counted {
+ public:
+  explicit Counted(prometheus::Gauge& gauge) : gauge_(gauge) { gauge_.Increment(); }
+  ~Counted() { gauge_.Decrement(); }
+  Counted(const Counted&) = delete;
+  Counted& operator=(const Counted&) = delete;
+
+ private:
+  prometheus::Gauge& gauge_;
+};
+
+// A connection's place among all, and among those of its address.
+class Place {
+ public:
+  Place(FrontHub* hub, uint64_t address)
+      : hub_(hub), address_(address), counted_(hub->meters.connections) {
+    ++hub_->connections_of[address_];
+  }
+  ~Place() {
+    if (--hub_->connections_of[address_] == 0) hub_->connections_of.erase(address_);
+  }
+  static bool IsLeft(const FrontHub& hub, uint64_t address) {
+    const auto open = static_cast<size_t>(hub.meters.connections.Value());
+    const auto own = hub.connections_of.find(address);
+    const size_t own_max = kConnectionsPerRate * hub.options.config.api_rate;
+    return open < hub.options.connections_max &&
+           (own_max == 0 || own == hub.connections_of.end() || own->second < own_max);
+  }
+
+ private:
+  FrontHub* const hub_;
+  const uint64_t address_;
+  const Counted counted_;
+};
+
+// ---- WebSocket
+
+class Stream : public std::enable_shared_from_this<Stream> {
+ public:
+  Stream(FrontHub* hub, std::shared_ptr<Place> place, beast::tcp_stream stream,
+         const ConnectionBucket& bucket)
+      : hub_(hub),
+        place_(std::move(place)),
+        counted_(hub->meters.streams),
+        socket_(std::move(stream)),
+        session_({}, &hub->options.config, bucket),
+        timer_(hub->io) {}
+
+  void Start(const http::request<http::string_body>& request) {
+    // The stream's own time-outs take over: a ping each half of idle_timeout.
+    beast::get_lowest_layer(socket_).expires_never();
+    socket_.set_option(websocket::stream_base::timeout{kHandshakeMax, kQuietMax, true});
+    socket_.read_message_max(kApiBodyBytesMax);
+    socket_.auto_fragment(false);
+    socket_.async_accept(request, [self = shared_from_this()](error_code failed) {
+      if (!failed) self->Read();
+    });
+  }
+
+ private:
+  void Read() {
+    socket_.async_read(buffer_, [self = shared_from_this()](error_code failed, size_t) {
+      if (failed) return self->Gone();
+      self->OnMessage();
+      if (!self->closing_) self->Read();
+    });
+  }
+  void OnMessage() {
+    hub_->meters.messages.Increment();
+    StreamOutput out;
+    if (!socket_.got_text()) {
+      session_.OnClosed(&out);
+      out.close = {1003, "text only"};
+    } else {
+      const auto bytes = buffer_.data();
+      session_.OnText(SteadyNow(), {static_cast<const char*>(bytes.data()), bytes.size()}, &out);
+    }
+    buffer_.clear();
+    buffer_.shrink_to_fit();
+    CarryOut(out);
+  }
+  void CarryOut(StreamOutput& out) {
+    for (const uint64_t token : out.cancels) {
+      if (const auto at = numbers_.find(token); at != numbers_.end()) {
+        hub_->Cancel(at->second);
+        numbers_.erase(at);
+      }
+    }
+    for (StreamOutput::Ask& ask : out.asks) {
+      numbers_[ask.token] = hub_->Ask(ask.request, WhenMoved::kTell,
+                                      [weak = weak_from_this(), token = ask.token](
+                                          const ResponseBody& body, core::Incarnation) {
+                                        if (const auto self = weak.lock())
+                                          self->OnAnswer(token, body);
+                                      });
+    }
+    for (std::string& text : out.sends) texts_.push_back(std::move(text));
+    Count();
+    Write();
+    if (out.close) Close(*out.close);
+    Arm();
+  }
+  void Count() {
+    auto& limited = hub_->meters.limited;
+    const uint64_t before = std::exchange(limited_, session_.limited());
+    limited.Increment(static_cast<double>(limited_ - before));
+  }
+  void OnAnswer(uint64_t token, const ResponseBody& body) {
+    numbers_.erase(token);
+    StreamOutput out;
+    session_.OnAnswer(SteadyNow(), token, body, &out);
+    CarryOut(out);
+  }
+  void Write() {
+    if (writing_ || texts_.empty() || closing_) return;
+    writing_ = true;
+    socket_.text(true);
+    socket_.async_write(asio::buffer(texts_.front()),
+                        [self = shared_from_this()](error_code failed, size_t) {
+                          self->writing_ = false;
+                          self->session_.OnWritten(self->texts_.front().size());
+                          self->texts_.pop_front();
+                          if (failed) return self->Gone();
+                          self->Write();
+                        });
+  }
+  void Arm() {
+    const auto due = session_.NextDeadline();
+    if (!due || armed_ || closing_) return;
+    armed_ = true;
+    timer_.expires_after(std::max(core::Duration(0), *due - SteadyNow()));
+    timer_.async_wait([self = shared_from_this()](error_code failed) {
+      self->armed_ = false;
+      if (failed || self->closing_) return;
+      StreamOutput out;
+      self->session_.Tick(SteadyNow(), &out);
+      self->CarryOut(out);
+    });
+  }
+  void Close(const StreamOutput::Close& why) {
+    if (std::exchange(closing_, true)) return;
+    if (why.code == 1008) hub_->meters.slow.Increment();
+    // It is told if it reads now; else the connection ends without a word.
+    timer_.expires_after(kCloseMax);
+    timer_.async_wait([self = shared_from_this()](error_code failed) {
+      if (!failed) beast::get_lowest_layer(self->socket_).close();
+    });
+    socket_.async_close({static_cast<websocket::close_code>(why.code), why.reason},
+                        [self = shared_from_this()](error_code) {
+                          self->timer_.cancel();
+                          beast::get_lowest_layer(self->socket_).close();
+                        });
+  }
+  void Gone() {
+    closing_ = true;
+    timer_.cancel();
+    beast::get_lowest_layer(socket_).close();  // a write to who does not read would wait for ever
+    StreamOutput out;
+    session_.OnClosed(&out);
+    CarryOut(out);
+  }
+
+  FrontHub* const hub_;
+  const std::shared_ptr<Place> place_;
+  const Counted counted_;
+  websocket::stream<beast::tcp_stream, false> socket_;
+  beast::flat_buffer buffer_;
+  StreamSession session_;
+  asio::steady_timer timer_;
+  std::unordered_map<uint64_t, uint64_t> numbers_;  // upstream's, by the session's token
+  std::deque<std::string> texts_;
+  uint64_t limited_ = 0;
+  bool writing_ = false;
+  bool armed_ = false;
+  bool closing_ = false;
+};
+
+// ---- HTTP
+
+class Connection : public std::enable_shared_from_this<Connection> {
+ public:
+  Connection(FrontHub* hub, tcp::socket socket, uint64_t address)
+      : hub_(hub),
+        place_(std::make_shared<Place>(hub, address)),
+        stream_(std::move(socket)),
+        bucket_(hub->options.config.api_rate, &hub->addresses, address) {}
+
+  void Read() {
+    buffer_.shrink_to_fit();
+    parser_.emplace();
+    parser_->header_limit(kHeadBytesMax);
+    parser_->body_limit(kApiBodyBytesMax);
+    stream_.expires_after(kQuietMax);
+    is_head_ = false;
+    ReadHead(0);
+  }
+
+ private:
+  using Request = http::request<http::string_body>;
+  using Reply = http::response<http::string_body>;
+
+  // Not http::async_read_header: Beast 1.81 holds each read against header_limit, not their sum.
+  void ReadHead(size_t parsed) {
+    error_code state = http::error::need_more;
+    if (buffer_.size() > 0) {
+      const size_t taken = parser_->put(buffer_.data(), state);
+      buffer_.consume(taken);
+      parsed += taken;
+    }
+    const bool needs_more = state == http::error::need_more;
+    const size_t head_bytes_min = parsed + (needs_more ? buffer_.size() + 1 : 0);
+    if (head_bytes_min > kHeadBytesMax) return OnHead(http::error::header_limit);
+    if (!needs_more) return OnHead(state);
+    stream_.async_read_some(buffer_.prepare(beast::read_size(buffer_, kHeadBytesMax)),
+                            [self = shared_from_this(), parsed](error_code failed, size_t size) {
+                              self->buffer_.commit(size);
+                              if (!failed) return self->ReadHead(parsed);
+                              const bool is_cut =
+                                  failed == asio::error::eof && self->parser_->got_some();
+                              self->OnHead(is_cut ? http::error::partial_message : failed);
+                            });
+  }
+  // Some clients send a body only when they are told to (RFC 9110, section 10.1.1).
+  void OnHead(error_code failed) {
+    if (failed || parser_->is_done()) return OnRead(failed);
+    const Request& head = parser_->get();
+    if (head.version() < 11 || !beast::iequals(head[http::field::expect], "100-continue")) {
+      return ReadBody();
+    }
+    // If that fails the read does, too.
+    asio::async_write(stream_, asio::buffer(kContinue),
+                      [self = shared_from_this()](error_code, size_t) { self->ReadBody(); });
+  }
+  void ReadBody() {
+    http::async_read(
+        stream_, buffer_, *parser_,
+        [self = shared_from_this()](error_code failed, size_t) { self->OnRead(failed); });
+  }
+
+  void OnRead(error_code failed) {
+    if (!failed) return Handle(parser_->release());
+    const bool is_http =
+        failed.category() == http::make_error_code(http::error::bad_target).category();
+    if (!is_http || failed == http::error::end_of_stream) return Shut();
+    hub_->meters.malformed.Increment();
+    keep_alive_ = false;
+    version_ = 11;
+    int http_status = 400;
+    Status why = Status::BadRequest(fmt::format("this is no HTTP request: {}", failed.message()));
+    if (failed == http::error::body_limit) {
+      http_status = 413;
+      why = Status::TooLarge(kApiBodyBytesMax,
+                             fmt::format("a body may have {} bytes", kApiBodyBytesMax));
+    }
+    if (failed == http::error::header_limit) http_status = 431;
+    Refuse(http_status, why);
+  }
+
+  void Handle(const Request& request) {
+    hub_->meters.requests.Increment();
+    version_ = request.version();
+    keep_alive_ = request.keep_alive();
+    is_head_ = request.method() == http::verb::head;
+    const auto origin = hub_->AllowedOrigin(View(request[http::field::origin]));
+    origin_ = origin.value_or("");
+    if (!origin) {
+      return Refuse(403,
+                    Status::BadRequest("pages of this origin are not served: see api_origins"));
+    }
+    const std::string_view target = View(request.target());
+    const bool is_stream = target.substr(0, target.find('?')) == kStreamPath;
+    if (const Status refused = bucket_.Take(SteadyNow()); !refused.ok()) {
+      hub_->meters.limited.Increment();
+      return Refuse(429, refused);
+    }
+    if (request.method() == http::verb::options && !origin_.empty()) return Preflight();
+    if (is_stream) {
+      if (!websocket::is_upgrade(request)) {
+        return Refuse(426, Status::BadRequest("this is for WebSockets"));
+      }
+      return std::make_shared<Stream>(hub_, place_, std::move(stream_), bucket_)->Start(request);
+    }
+    auto read = ReadApiRequest(View(request.method_string()), target, request.body());
+    if (const auto* refused = std::get_if<ApiError>(&read)) {
+      return Refuse(refused->http_status, refused->status, refused->allow);
+    }
+    const auto answered = [self = shared_from_this()](const ResponseBody& body,
+                                                      core::Incarnation forwarded_to) {
+      self->OnAnswer(body, forwarded_to);
+    };
+    if (auto* account = std::get_if<NewAccount>(&read)) {
+      return hub_->Make(std::move(*account), answered);
+    }
+    const auto& asked = std::get<RequestBody>(read);
+    const bool goes_itself = beast::iequals(request[kForwardField], "no");
+    number_ = hub_->Ask(asked, goes_itself ? WhenMoved::kTell : WhenMoved::kForward, answered);
+    if (WaitOf(asked) > core::Duration(0)) Watch();
+  }
+
+  // Who waits for news and hangs up is to hold nothing. That shows by reading alone; what is read
+  // is of his next request, which waits in the buffer.
+  void Watch() {
+    stream_.socket().async_wait(tcp::socket::wait_read,
+                                [self = shared_from_this(), number = number_](error_code failed) {
+                                  if (!failed && self->number_ == number) self->ReadAhead();
+                                });
+  }
+  void ReadAhead() {
+    error_code failed;
+    stream_.socket().non_blocking(true, failed);
+    const size_t room = std::min(kReadAheadBytes, buffer_.max_size() - buffer_.size());
+    if (!failed) buffer_.commit(stream_.socket().read_some(buffer_.prepare(room), failed));
+    const bool is_gone = failed && failed != asio::error::would_block;
+    const bool is_full = buffer_.size() == buffer_.max_size();
+    if (!is_gone && !is_full) return Watch();
+    hub_->Cancel(std::exchange(number_, 0));  // it kept this connection alive
+    if (is_gone) return;
+    Refuse(429, Status::Overloaded(0,
+                                   "so much came behind this request that it cannot wait: take "
+                                   "its answer before the next"));
+  }
+
+  void OnAnswer(const ResponseBody& body, core::Incarnation forwarded_to) {
+    number_ = 0;
+    home_ = hub_->options.config.FindRegion(forwarded_to);
+    if (home_ != nullptr) hub_->meters.forwarded.Increment();
+    error_code ignored;
+    stream_.socket().cancel(ignored);  // Watch
+    if (const auto* status = std::get_if<Status>(&body)) {
+      return Refuse(HttpStatusOf(status->code()), *status);
+    }
+    const auto json = AnswerJson(hub_->options.config, body);
+    if (!json) return Refuse(500, Status::Unavailable("the gateway answered something else"));
+    Write(MakeReply(200, kJsonType, core::ToText(*json)));
+  }
+
+  Reply MakeReply(int http_status, const char* type, std::string body) {
+    Reply reply(static_cast<http::status>(http_status), version_);
+    reply.keep_alive(keep_alive_);
+    if (*type != 0) reply.set(http::field::content_type, type);
+    reply.set(http::field::cache_control, "no-store");
+    if (const auto* home = std::exchange(home_, nullptr)) reply.set(kHomeField, home->name);
+    if (!origin_.empty()) {
+      reply.set(http::field::access_control_allow_origin, origin_);
+      reply.set(http::field::access_control_expose_headers,
+                fmt::format("Retry-After, {}", kHomeField));
+      reply.set(http::field::vary, "Origin");
+    }
+    reply.body() = std::move(body);
+    reply.prepare_payload();
+    if (is_head_) reply.body().clear();  // its client would take it for the next answer
+    return reply;
+  }
+  void Refuse(int http_status, const Status& why, const std::string& allow = "") {
+    hub_->meters.errors.Increment();
+    const Json problem = ProblemJson(hub_->options.config, why, http_status);
+    Reply reply = MakeReply(http_status, kProblemType, core::ToText(problem));
+    if (!allow.empty()) reply.set(http::field::allow, allow);
+    if (http_status == 426) reply.set(http::field::upgrade, "websocket");
+    if (why.code() == core::Code::kOverloaded) {
+      reply.set(http::field::retry_after, std::to_string(why.detail() / 1000 + 1));
+    }
+    Write(std::move(reply));
+  }
+  void Preflight() {
+    Reply reply = MakeReply(204, "", "");
+    reply.set(http::field::access_control_allow_methods, "GET, POST, PUT, DELETE");
+    reply.set(http::field::access_control_allow_headers,
+              fmt::format("Content-Type, {}", kForwardField));
+    reply.set(http::field::access_control_max_age, "600");
+    Write(std::move(reply));
+  }
+  void Write(Reply reply) {
+    reply_.emplace(std::move(reply));
+    stream_.expires_after(kQuietMax);
+    http::async_write(stream_, *reply_, [self = shared_from_this()](error_code failed, size_t) {
+      self->reply_.reset();
+      if (failed) return;
+      if (!self->keep_alive_) return self->Shut();
+      self->Read();
+    });
+  }
+  // Closing at once, with bytes of the client's unread, would take back what it was told.
+  void Shut() {
+    error_code ignored;
+    stream_.socket().shutdown(tcp::socket::shutdown_send, ignored);
+    buffer_.clear();
+    stream_.expires_after(kCloseMax);
+    Linger(0);
+  }
+  void Linger(size_t taken) {
+    if (taken > kLingerBytesMax) return;
+    stream_.async_read_some(buffer_.prepare(kHeadBytesMax),
+                            [self = shared_from_this(), taken](error_code failed, size_t size) {
+                              if (!failed) self->Linger(taken + size);
+                            });
+  }
+  static std::string_view View(beast::string_view text) { return {text.data(), text.size()}; }
+
+  FrontHub* const hub_;
+  const std::shared_ptr<Place> place_;
+  beast::tcp_stream stream_;
+  beast::flat_buffer buffer_{kBufferBytesMax};
+  std::optional<http::request_parser<http::string_body>> parser_;
+  std::optional<Reply> reply_;
+  ConnectionBucket bucket_;
+  uint64_t number_ = 0;                       // of what is asked and not answered
+  const core::RegionConfig* home_ = nullptr;  // to which the request was passed on
+  std::string origin_;
+  unsigned version_ = 11;
+  bool keep_alive_ = false;
+  bool is_head_ = false;  // the request's method
+};
+
+// ---- the front
+
+class HttpFrontThread final : public HttpFront {
+ public:
+  HttpFrontThread(core::Context& context, HttpFrontOptions options)
+      : hub_(context, std::move(options)),
+        acceptor_(hub_.io),
+        accept_again_(hub_.io),
+        tick_(hub_.io) {}
+  ~HttpFrontThread() override {
+    hub_.io.stop();
+    if (thread_.joinable()) thread_.join();
+  }
+
+  Status Listen() {
+    RETURN_IF_ERROR(hub_.Connect());
+    const std::string& address = hub_.options.address;
+    const size_t colon = address.rfind(':');
+    error_code failed;
+    tcp::resolver resolver(hub_.io);
+    const std::string host = address.substr(0, colon);
+    const auto found = resolver.resolve(host == "*" ? "0.0.0.0" : host,
+                                        colon < address.size() ? address.substr(colon + 1) : "",
+                                        tcp::resolver::passive, failed);
+    if (failed || found.empty()) return Failed(failed);
+    const tcp::endpoint endpoint = found.begin()->endpoint();
+    acceptor_.open(endpoint.protocol(), failed);
+    if (!failed) acceptor_.set_option(asio::socket_base::reuse_address(true), failed);
+    if (!failed) acceptor_.bind(endpoint, failed);
+    if (!failed) acceptor_.listen(asio::socket_base::max_listen_connections, failed);
+    if (failed) return Failed(failed);
+    address_ = fmt::format("{}:{}", host, acceptor_.local_endpoint().port());
+    Accept();
+    Tick();
+    thread_ = std::thread([this] { hub_.io.run(); });
+    return {};
+  }
+  const std::string& address() const override { return address_; }
+
+ private:
+  Status Failed(const error_code& why) const {
+    return Status::Io(
+        fmt::format("cannot serve clients on {}: {}", hub_.options.address, why.message()));
+  }
+  void Accept() {
+    acceptor_.async_accept([this](error_code failed, tcp::socket socket) {
+      if (failed == asio::error::operation_aborted) return;
+      if (failed) return AcceptLater();
+      const uint64_t address = AddressOf(socket);
+      if (!Place::IsLeft(hub_, address) || core::IsReservedDescriptor(socket.native_handle())) {
+        hub_.meters.refused.Increment();
+      } else {
+        socket.set_option(tcp::no_delay(true), failed);  // news must not wait behind an answer
+        std::make_shared<Connection>(&hub_, std::move(socket), address)->Read();
+      }
+      Accept();
+    });
+  }
+  // Out of descriptors: some must be closed first.
+  void AcceptLater() {
+    hub_.meters.refused.Increment();
+    accept_again_.expires_after(kAcceptAgainAfter);
+    accept_again_.async_wait([this](error_code failed) {
+      if (!failed) Accept();
+    });
+  }
+  void Tick() {
+    tick_.expires_after(kTickEvery);
+    tick_.async_wait([this](error_code failed) {
+      if (failed) return;
+      hub_.Tick();
+      Tick();
+    });
+  }
+
+  FrontHub hub_;
+  tcp::acceptor acceptor_;
+  asio::steady_timer accept_again_;
+  asio::steady_timer tick_;
+  std::string address_;
+  std::thread thread_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<HttpFront>> HttpFront::Start(core::Context& context,
+                                                    HttpFrontOptions options) {
+  auto front = std::make_unique<HttpFrontThread>(context, std::move(options));
+  RETURN_IF_ERROR(front->Listen());
+  return std::unique_ptr<HttpFront>(std::move(front));
+}
+
+}  // namespace homeport::router

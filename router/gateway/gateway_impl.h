@@ -1,0 +1,191 @@
+// Gateway::Impl: what the parts of the gateway have in common. Only they include this.
+//
+//   gateway.cc                   requests come in, answers go out, time passes
+//   gateway_arrivals.cc          requests about who is moving here wait for that
+//   gateway_commands.cc          what is written: checked, executed, answered when it is done
+//   gateway_strangers.cc         what is for receivers not known here waits for a word about them
+//   gateway_reads.cc             what is answered at once
+//   gateway_polls.cc             what is held until there is something to tell
+//   gateway_acknowledgements.cc  what devices have got, as their snapshots tell
+//   gateway_orders.cc            what only operators may ask
+//
+// A request goes to the Answer() for its kind, with all checks of that kind.
+#pragma once
+
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "core/messaging/model/commands.h"
+#include "core/messaging/query/snapshot.h"
+#include "router/directory/directory.h"
+#include "router/directory/local_reads.h"
+#include "router/directory/region_states.h"
+#include "router/gateway/acknowledgements.h"
+#include "router/gateway/admission.h"
+#include "router/gateway/follow_journal.h"
+#include "router/gateway/follower.h"
+#include "router/gateway/gateway.h"
+#include "router/gateway/region_report.h"
+#include "router/requests/arrivals.h"
+#include "router/requests/long_polls.h"
+#include "router/requests/repeat_filter.h"
+#include "router/requests/request_rates.h"
+#include "router/requests/strangers.h"
+#include "router/wire/account_ids.h"
+#include "router/wire/wire.h"
+
+namespace homeport::router {
+
+// What is known of a command until it is done.
+struct PendingCommand {
+  RequestOrigin origin = {};
+  // Which part of the result the client is told; nullptr: nobody waits for it.
+  ResponseBody (*answer_of)(const core::CommandResult&) = nullptr;
+  core::Instant since = {};
+  bool orders_region = false;
+  std::string claimed = {};  // of a ReserveHandle: whose name it is to be
+  std::optional<core::Acknowledge> told = {};
+  std::optional<core::MoveHome> follows = {};  // ordered by the follow policy
+  bool sums_up_follows = false;
+};
+
+struct Gateway::Impl {
+  using Origin = RequestOrigin;
+
+  Impl(GatewayOptions o, const core::StoreView* s, const RegionView* r);
+
+  // Of the call that runs.
+  void Begin(core::Instant at, GatewayOutput* to);
+
+  // ---- answers
+  void Reply(const Origin& origin, const ResponseBody& body);
+  // Reply to a read, once: it may be large or have cost much, and its repeats need no other.
+  void ReplyOnce(const Origin& origin, const ResponseBody& body);
+  // Reply to what waited.
+  void Release(const Origin& origin, const ResponseBody& body);
+  void ReleaseOnce(const Origin& origin, const ResponseBody& body);
+
+  // ---- arrivals
+  bool IsArriving(core::Uin subject, core::MastershipEpoch known) const;
+  void AnswerOrAwaitArrival(const Origin& origin, RequestBody request, core::MastershipEpoch known,
+                            core::Instant deadline);
+  void LookAtArrivals(core::Uin subject);
+  void RefuseLateArrivals();
+
+  // ---- commands
+  void Answer(const Origin& origin, core::Command command);  // those that have no other Answer
+  void Answer(const Origin& origin, core::ChangeCommand command);
+  void Answer(const Origin& origin, core::NewUin command);
+  void Answer(const Origin& origin, core::ReserveHandle command);
+  // `came`: when it arrived; it may have been held since.
+  void Submit(const Origin& origin, core::Command command, core::Instant came);
+  core::Status CheckCommand(const core::Command& command,
+                            std::optional<Admission::Stranger>* stranger);
+  replicator::Ticket Execute(core::Command command, PendingCommand pending = {});
+  void AskForIds();
+  // The user whose own data a request writes.
+  static std::optional<core::Uin> WriterOf(const RequestBody& request);
+  // His home may follow him to where he writes from.
+  void Follow(core::Uin user, core::Incarnation from);
+  void SumUpFollows();
+
+  // ---- strangers
+  // About whom a word is to come before a command of this sender is executed, if any; or why it is
+  // refused.
+  core::Result<std::optional<core::Uin>> AwaitedWord(
+      core::Uin sender, const std::optional<Admission::Stranger>& receiver);
+  void HoldForWord(const Origin& origin, core::Uin about, core::Uin sender, core::Command command,
+                   core::Instant came);
+  // A post to a group of another region by who is no member as far as is known here. It may have
+  // overtaken the joining, so it waits a while for news of its sender.
+  bool AwaitsJoining(const core::SendMessage& message, core::Instant came) const;
+  void LookAtJoining(core::Uin user);
+  bool CanAskAbout(const Admission::Stranger& stranger) const;
+
+  // ---- reads
+  void Answer(const Origin& origin, const HelloRequest& request);
+  void Answer(const Origin& origin, const ResolveRequest& request);
+  void Answer(const Origin& origin, const ShowRequest& request);
+  void Answer(const Origin& origin, const ListRequest& request);
+  void Answer(const Origin& origin, const MembersRequest& request);
+  void Answer(const Origin& origin, const ReadRecordRequest& request);
+  void Answer(const Origin& origin, const FindHandleRequest& request);
+  void Answer(const Origin& origin, const HandlesOfRequest& request);
+  void Answer(const Origin& origin, const StatusRequest& request);
+  void Answer(const Origin& origin, const QueueGroupsRequest& request);
+  void Answer(const Origin& origin, const DigestRequest& request);
+  RegionReport Report() const;
+
+  // ---- polls
+  void Answer(const Origin& origin, const SyncRequest& request);
+  void Answer(const Origin& origin, const RecordsRequest& request);
+  void Answer(const Origin& origin, const AwaitSequencedRequest& request);
+  void Answer(const Origin& origin, AwaitNewsRequest request);
+  void Answer(const Origin& origin, const CancelRequest& request);
+  void Cancel(const Origin& origin);
+  template <class Request>
+  void AnswerOrHold(const Origin& origin, const Request& request, uint32_t wait_ms);
+  // nullopt: nothing yet, wait on. Always an answer when this is the `last` try.
+  std::optional<ResponseBody> Try(const SyncRequest& request, bool last);
+  std::optional<ResponseBody> Try(const RecordsRequest& request, bool last);
+  std::optional<ResponseBody> Try(const AwaitSequencedRequest& request, bool last);
+  std::optional<ResponseBody> Try(const AwaitNewsRequest& request, bool last);
+  core::Status ServesSync(const core::SyncHead& head);
+  void ServePolls();
+
+  // ---- acknowledgements
+  // `given`: as in Acknowledgements::Tell.
+  void Acknowledge(const core::SyncHead& head, const core::Acknowledge& what,
+                   const core::Stamp& given = {});
+  void NoteAwaited(core::Uin user, const SyncResult& page);
+  void TellWhatWaited();
+  void TellShard(const core::Acknowledge& what);
+
+  // ---- orders
+  // Answered, and false, when it comes from no operator.
+  bool MayOrder(const Origin& origin);
+  void Answer(const Origin& origin, core::OrderRegion command);
+  void Answer(const Origin& origin, core::WriteJournal command);
+  void Answer(const Origin& origin, const AddQueueGroupRequest& request);
+  void Answer(const Origin& origin, const DrainQueueGroupRequest& request);
+  void Answer(const Origin& origin, const JournalRequest& request);
+  void Answer(const Origin& origin, const ConflictsRequest& request);
+  void Answer(const Origin& origin, const RelayEntriesRequest& request);
+  uint64_t TicketOf(const Origin& origin);
+
+  const GatewayOptions options;
+  const core::Incarnation self;
+  const core::StoreView* store;
+  const RegionView* region;
+  RegionStates states;
+  Directory directory;
+  Admission admission;
+  LocalReads reads;
+  LongPolls polls;
+  Arrivals arrivals;
+  Strangers strangers;
+  Acknowledgements acknowledgements;
+  const core::SnapshotKey sealing_key;
+  RequestRates rates;
+  Follower follower;
+  FollowJournal follow_journal;
+  AccountIds account_ids;
+  RepeatFilter repeats;
+  boost::unordered_flat_map<uint64_t, PendingCommand> commands;  // by ticket; never walked
+  std::optional<replicator::Ticket> ids_asked;                   // a block of them
+  std::map<replicator::Ticket, Origin> digests;
+  std::map<replicator::Ticket, Origin> relay_reads;
+  std::map<uint64_t, Origin> orders;  // by ticket
+  uint64_t next_ticket = 1;
+  GatewayStats stats;
+
+  // Of the call that runs.
+  core::Instant now;
+  core::Uin awaits_group;  // whose message the last read of an inbox stopped before
+  GatewayOutput* out = nullptr;
+};
+
+}  // namespace homeport::router
