@@ -29,9 +29,6 @@
 #include "daemon/tail/tail_host.h"
 #include "quorum_queue/server/replica_server.h"
 #include "router/front/gateway_host.h"
-#ifdef HOMEPORT_PLANTED_BUGS  // homeportd-planted, for scenarios that must fail
-#include "tests/scenarios/plant_bug.h"
-#endif
 
 namespace homeport::cli {
 namespace {
@@ -293,9 +290,6 @@ Status CheckCoordinator(const DaemonOptions& options) {
 
 Status Serve(const DaemonOptions& options) {
   ASSIGN_OR_RETURN(core::ClusterConfig config, core::LoadClusterConfig(options.config));
-#ifdef HOMEPORT_PLANTED_BUGS
-  scenarios::PlantBug(&config);
-#endif
   const bool is_coordinator = options.role == "coordinator";
   RETURN_IF_ERROR(is_coordinator ? CheckCoordinator(options) : CheckOptions(options, config));
   std::string role = options.role;

@@ -9,6 +9,7 @@
 #include "core/check.h"
 #include "core/format.h"
 #include "core/messaging/entries/pending_places.h"
+#include "core/planted.h"
 #include "replicator/command_batcher.h"
 #include "replicator/outbox.h"
 #include "replicator/replayer.h"
@@ -113,7 +114,6 @@ TrimmerOptions TrimmerOptionsOf(const RegionOptions& options, const core::Takeov
   trimmer.shards = options.shards;
   trimmer.retention_bytes = options.retention_bytes;
   trimmer.retention_time = options.retention_time;
-  trimmer.bug = options.trim_bug;
   trimmer.takeovers = takeovers;
   return trimmer;
 }
@@ -153,8 +153,7 @@ Region::Impl::Impl(RegionOptions o, core::Store* store, std::vector<qq::Grant> g
     if (stream.incarnation() == options.self) continue;
     ReplayerOptions replayer;
     replayer.stream = stream;
-    replayer.context = {options.self, options.shards, options.messaging.move_bug, &takeovers,
-                        &pending};
+    replayer.context = {options.self, options.shards, &takeovers, &pending};
     for (const RelayEnd& end : relay) {
       if (end.stream == stream) replayer.relay = end;
     }
@@ -358,7 +357,7 @@ std::optional<Trimmer::Unconsumed> Region::Impl::FirstUnconsumed() const {
   if (!AllReady()) return std::nullopt;
   Trimmer::Unconsumed first;
   for (const auto& shard : shards) {
-    if (options.trim_bug == PlantedTrimBug::kShardForgotten && shard == shards[0]) continue;
+    if (HOMEPORT_PLANTED("shard-forgotten") && shard == shards[0]) continue;
     shard->AddUnconsumed(&first);
   }
   return first;

@@ -74,7 +74,6 @@ struct RegionOptions {
   core::MessagingOptions messaging;
   SweepOptions sweep;  // of inboxes
   TakeoverOptions takeover;
-  PlantedTrimBug trim_bug = PlantedTrimBug::kNone;
 };
 
 // Where a followed stream's relay log ends, from the driver's recovery. One per stream it holds.

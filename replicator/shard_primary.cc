@@ -12,6 +12,7 @@
 #include "core/messaging/failover/tail_entry.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
+#include "core/planted.h"
 
 namespace homeport::replicator {
 
@@ -57,9 +58,7 @@ ShardPrimary::ShardPrimary(ShardPrimaryOptions options, core::Store* store, qq::
       store_(store),
       replicas_(grant.groups),
       writer_(std::make_unique<qq::Writer>(WriterOptionsOf(options_), std::move(grant))),
-      applier_(stream(),
-               {options_.self, options_.shards, options_.messaging.move_bug, options_.takeovers,
-                options_.pending},
+      applier_(stream(), {options_.self, options_.shards, options_.takeovers, options_.pending},
                store),
       applied_at_start_(applier_.applied()),
       sessions_(options_.session_base),
@@ -215,7 +214,7 @@ void ShardPrimary::CatchUp(Instant now, Outbox* out) {
   for (const StreamId source : options_.streams) {
     Seq used = core::ConsumedSeq(*store_, options_.self, source, options_.shard);
     const Seq needed(core::ReadNumber(*store_, core::NeededKey(options_.shard, source)));
-    const bool planted = options_.messaging.move_bug == core::PlantedMoveBug::kServesAfterRestart;
+    const bool planted = HOMEPORT_PLANTED("serves-after-restart");
     if (!planted) used = std::max(used, needed);
     if (used > core::AppliedSeq(*store_, source)) awaited_->push_back({source, used});
   }
@@ -248,7 +247,7 @@ void ShardPrimary::StartEvaluating() {
   for (const StreamId source : options_.streams) {
     if (acts_by_.HeirOf(source.incarnation()) == options_.self) roles.insert(source.incarnation());
   }
-  if (options_.messaging.takeover_bug == core::PlantedTakeoverBug::kRolesIgnored) {
+  if (HOMEPORT_PLANTED("roles-ignored")) {
     roles = {options_.self};
   }
   sources_.clear();

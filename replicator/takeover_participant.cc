@@ -8,11 +8,11 @@
 #include "core/check.h"
 #include "core/format.h"
 #include "core/messaging/model/keys.h"
+#include "core/planted.h"
 
 namespace homeport::replicator {
 
 using core::Cut;
-using core::PlantedTakeoverBug;
 using core::Takeover;
 using core::TakeoverAttempt;
 
@@ -28,7 +28,6 @@ TakeoverParticipant::TakeoverParticipant(const RegionOptions& options, core::Sto
     : self_(options.self),
       regions_(options.regions),
       options_(options.takeover),
-      bug_(options.messaging.takeover_bug),
       store_(store),
       known_(known),
       replayers_(std::move(replayers)) {
@@ -201,17 +200,17 @@ void TakeoverParticipant::Settle(Instant now, Outbox* out) {
   const bool settled =
       std::all_of(dead.begin(), dead.end(), [](const auto* one) { return one->settled(); });
   if (!settled) return;
-  if (!Missing().empty() && bug_ != PlantedTakeoverBug::kConfirmsUnfilled) return;
+  if (!Missing().empty() && !HOMEPORT_PLANTED("confirms-unfilled")) return;
   core::WriteBatch batch;
   batch.Put(core::FreezeKey(), core::EncodeTakeoverAttempt(*attempt_));
-  if (bug_ != PlantedTakeoverBug::kFreezeForgotten && !store_->Write(batch).ok()) {
+  if (!HOMEPORT_PLANTED("freeze-forgotten") && !store_->Write(batch).ok()) {
     next_ = now + kWriteAgainAfter;
     return;
   }
   phase_ = Phase::kFlushing;
   flush_under_way_ = false;
   next_.reset();
-  if (bug_ != PlantedTakeoverBug::kAnswersUnflushed) return;
+  if (!HOMEPORT_PLANTED("answers-unflushed")) return;
   phase_ = Phase::kTelling;
   next_ = now;
 }

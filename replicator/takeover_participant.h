@@ -83,7 +83,6 @@ class TakeoverParticipant {
   const Incarnation self_;
   const std::vector<Incarnation> regions_;
   const TakeoverOptions options_;
-  const core::PlantedTakeoverBug bug_;
   core::Store* store_;
   core::Takeovers* known_;
   const std::vector<Replayer*> replayers_;

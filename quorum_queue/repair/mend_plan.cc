@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "quorum_queue/protocol/planted.h"
+#include "core/planted.h"
 
 namespace homeport::quorum_queue {
 namespace {

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/planted.h"
 #include "quorum_queue/protocol/codec.h"
-#include "quorum_queue/protocol/planted.h"
 #include "quorum_queue/repair/held_runs.h"
 
 namespace homeport::quorum_queue {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "quorum_queue/protocol/planted.h"
+#include "core/planted.h"
 
 namespace homeport::quorum_queue {
 namespace {

@@ -1,7 +1,7 @@
 #include "quorum_queue/replica/replica.h"
 
 #include "core/check.h"
-#include "quorum_queue/protocol/planted.h"
+#include "core/planted.h"
 #include "quorum_queue/replica/replica_impl.h"
 
 namespace homeport::quorum_queue {

@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "core/check.h"
-#include "quorum_queue/protocol/planted.h"
+#include "core/planted.h"
 
 namespace homeport::quorum_queue {
 namespace {

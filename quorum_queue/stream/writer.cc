@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/planted.h"
 #include "quorum_queue/protocol/codec.h"
-#include "quorum_queue/protocol/planted.h"
 #include "quorum_queue/stream/batch_log.h"
 #include "quorum_queue/stream/group_choice.h"
 #include "quorum_queue/stream/replica_progress.h"

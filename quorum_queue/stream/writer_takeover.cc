@@ -4,8 +4,8 @@
 #include <iterator>
 
 #include "core/check.h"
+#include "core/planted.h"
 #include "quorum_queue/protocol/codec.h"
-#include "quorum_queue/protocol/planted.h"
 
 namespace homeport::quorum_queue {
 namespace {

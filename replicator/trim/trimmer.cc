@@ -4,6 +4,7 @@
 
 #include "core/check.h"
 #include "core/messaging/model/keys.h"
+#include "core/planted.h"
 
 namespace homeport::replicator {
 
@@ -118,7 +119,7 @@ void Trimmer::Learn(size_t region, const Report& report) {
 // the report. Only then are the entries here that consumed what the report calls consumed: if that
 // region died now, whoever takes over its streams would find them consumed, too.
 bool Trimmer::Covered(const Report& report, Incarnation of) const {
-  if (options_.bug == PlantedTrimBug::kClaimsUncovered) return true;
+  if (HOMEPORT_PLANTED("claims-uncovered")) return true;
   return std::all_of(report.positions.begin(), report.positions.end(),
                      [&](const core::StreamPosition& position) {
                        if (position.stream.incarnation() != of) return true;
@@ -207,7 +208,7 @@ Seq Trimmer::TrimOf(size_t index, const Marked& mark) const {
   const size_t home = index / options_.shards;
   const std::vector<AwayRegion>& away = home == self_ ? mark.away : told_[home].away;
   Seq limit = std::min(mark.applied[index], mark.consumed[index]);
-  if (options_.bug == PlantedTrimBug::kIntentsIgnored) limit = mark.applied[index];
+  if (HOMEPORT_PLANTED("intents-ignored")) limit = mark.applied[index];
   Seq elsewhere(0);  // on the disk of at least one other region
   for (size_t region = 0; region < told_.size(); ++region) {
     if (!Counts(region)) continue;
@@ -216,7 +217,7 @@ Seq Trimmer::TrimOf(size_t index, const Marked& mark) const {
     const AwayRegion* gone = FindAway(away, options_.regions[region], StreamAt(index));
     Seq consumed = told.consumed[index];
     if (gone != nullptr) consumed = std::max(consumed, gone->kept);
-    if (options_.bug != PlantedTrimBug::kIntentsIgnored) limit = std::min(limit, consumed);
+    if (!HOMEPORT_PLANTED("intents-ignored")) limit = std::min(limit, consumed);
     if (gone == nullptr) limit = std::min(limit, told.applied[index]);
   }
   return std::min(limit, elsewhere);

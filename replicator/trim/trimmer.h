@@ -42,21 +42,12 @@ using core::Seq;
 using core::ShardId;
 using core::StreamId;
 
-// Which rule is left out: to prove that the tests notice.
-enum class PlantedTrimBug {
-  kNone,
-  kIntentsIgnored,   // does not ask whether intents were consumed
-  kShardForgotten,   // does not ask shard 0 what it has not consumed
-  kClaimsUncovered,  // believes "consumed" before this store has what consumed it
-};
-
 struct TrimmerOptions {
   Incarnation self;
   std::vector<Incarnation> regions;  // all, ascending
   uint16_t shards = 8;
   uint64_t retention_bytes = 0;  // of one own stream, for a region that is behind; 0: for ever
   core::Duration retention_time{0};
-  PlantedTrimBug bug = PlantedTrimBug::kNone;
   // All that the region has learned; it outlives the trimmer. nullptr: none.
   const core::Takeovers* takeovers = nullptr;
 };

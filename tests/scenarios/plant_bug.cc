@@ -1,23 +1,16 @@
-#include "tests/scenarios/plant_bug.h"
-
+// Linking this file turns homeportd into homeportd-planted: before main() starts, it plants the bug
+// that the environment variable HOMEPORT_BUG names, in every thread.
 #include <cstdlib>
-#include <string_view>
 
-#include "quorum_queue/protocol/planted.h"
+#include "core/planted.h"
 
 namespace homeport::scenarios {
+namespace {
 
-void PlantBug(core::ClusterConfig* config) {
+[[gnu::constructor]] void PlantBug() {
   const char* name = std::getenv("HOMEPORT_BUG");
-  if (name == nullptr) return;
-  const std::string_view bug = name;
-  if (bug == "forwards-nothing") {
-    config->messaging.move_bug = core::PlantedMoveBug::kForwardsNothing;
-  } else if (bug == "tail-overwrites") {
-    config->messaging.takeover_bug = core::PlantedTakeoverBug::kTailOverwrites;
-  } else {
-    quorum_queue::planted_id_everywhere = quorum_queue::PlantedId(bug);
-  }
+  if (name != nullptr) core::planted_id_everywhere = core::PlantedId(name);
 }
 
+}  // namespace
 }  // namespace homeport::scenarios

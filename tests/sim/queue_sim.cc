@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "core/check.h"
+#include "core/planted.h"
 #include "quorum_queue/protocol/codec.h"
-#include "quorum_queue/protocol/planted.h"
 #include "tests/sim/log_messages.h"
 
 namespace homeport::sim {
@@ -195,8 +195,7 @@ QueueSimResult QueueSim::Result() {
 
 QueueSimResult RunQueueSim(const QueueSimOptions& options) {
   const core::CheckHandler former = core::SetCheckHandler(&ThrowCheck);
-  quorum_queue::planted_id =
-      options.bug == nullptr ? 0 : quorum_queue::PlantedId(options.bug->name);
+  core::planted_id = options.bug == nullptr ? 0 : core::PlantedId(options.bug->name);
   QueueSim sim(options);
   QueueSimResult result;
   try {
@@ -205,7 +204,7 @@ QueueSimResult RunQueueSim(const QueueSimOptions& options) {
     sim.checker().Fail("check: " + failure.what);
     result = sim.Result();
   }
-  quorum_queue::planted_id = 0;
+  core::planted_id = 0;
   core::SetCheckHandler(former);
   return result;
 }

@@ -23,6 +23,7 @@
 #include "core/messaging/model/rows.h"
 #include "core/messaging/model/user_end.h"
 #include "core/messaging/model/user_rows.h"
+#include "core/planted.h"
 
 namespace homeport::core {
 namespace {
@@ -223,7 +224,7 @@ class Applier {
   // trimmed what comes only now.
   bool IsLate(std::string_view key, std::string_view value) {
     const auto [user, stamp] = PlaceOfInboxKey(key);
-    if (!IsOutrun(user) || context_.move_bug == PlantedMoveBug::kLateItemsRise) return false;
+    if (!IsOutrun(user) || HOMEPORT_PLANTED("late-items-rise")) return false;
     if (stamp <= ReadCounters(store_, stream_.shard(), user).counters.floor) return true;
     const auto item = DecodeInboxItem(value);
     const bool recalled = item.has_value() && item->recalled;  // which nothing undoes
@@ -232,7 +233,7 @@ class Applier {
   // The same of a group's messages, which go by stamps but for those that are trimmed.
   bool IsTrimmedLate(std::string_view key) {
     const auto [group, group_seq] = PlaceOfGroupMessageKey(key);
-    if (!IsOutrun(group) || context_.move_bug == PlantedMoveBug::kLateItemsRise) return false;
+    if (!IsOutrun(group) || HOMEPORT_PLANTED("late-items-rise")) return false;
     const Counters counters = ReadCounters(store_, stream_.shard(), group).counters;
     return group_seq <= counters.floor.version.value();
   }

@@ -23,7 +23,6 @@ class PendingPlaces;
 struct ApplyContext {
   Incarnation self;  // the region that applies
   uint16_t shards = 8;
-  PlantedMoveBug move_bug = PlantedMoveBug::kNone;
   // All that the region has learned, as its store has them; nullptr: none.
   const Takeovers* takeovers = nullptr;
   // Of this store, for all its streams; nullptr: every intent that is consumed is looked for.

@@ -6,6 +6,7 @@
 #include "core/config/config.h"
 #include "core/messaging/model/group_places.h"
 #include "core/messaging/model/keys.h"
+#include "core/planted.h"
 
 namespace homeport::core {
 namespace {
@@ -156,16 +157,15 @@ Residence DraftedView::ResidenceOf(Uin uin) {
   const std::string key = AccountKey(shard, uin);
   const std::optional<std::string> bytes = FindLive(key);
   std::optional<AccountInfo> account = bytes.has_value() ? DecodeAccount(*bytes) : std::nullopt;
-  const PlantedTakeoverBug bug = options_.messaging.takeover_bug;
   if (!account.has_value()) {
     const HomeOf birth{BirthIncarnation(uin), {}, false};
-    const bool forgets = bug == PlantedTakeoverBug::kBirthsForgotten;
+    const bool forgets = HOMEPORT_PLANTED("births-forgotten");
     return {forgets ? birth : takeovers_.HomeNow(birth), AccountKind::kUser};
   }
   const bool inherited = takeovers_.IsDead(account->home);
   const bool had_adopted = account->adopted;
   ResolveHome(*store_, takeovers_, &*account);
-  if (bug == PlantedTakeoverBug::kServesUnreplayed) account->adopted = had_adopted;
+  if (HOMEPORT_PLANTED("serves-unreplayed")) account->adopted = had_adopted;
   const Residence residence{{account->home, account->epoch, true, account->adopted},
                             account->kind,
                             account->owner,
@@ -277,7 +277,7 @@ std::vector<std::string> DraftedView::ParkedKeys(Uin target, uint64_t bytes_max)
     if (row.deleted) return;
     // The parked rows of all regions are replicated; each takes its own, and those of its dead.
     const auto parked = DecodePendingIntent(row.value);
-    const bool inherits = options_.messaging.takeover_bug != PlantedTakeoverBug::kParkedIgnored;
+    const bool inherits = !HOMEPORT_PLANTED("parked-ignored");
     if (parked.has_value() && parked->target.incarnation != options_.self &&
         (!inherits || takeovers_.HeirOf(parked->target.incarnation) != options_.self)) {
       return;

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "core/messaging/evaluate/evaluator_impl.h"
+#include "core/planted.h"
 
 namespace homeport::core {
 
@@ -129,7 +130,7 @@ Status Evaluator::Impl::CheckServed(Uin uin, AccountKind kind, std::string_view 
     return Status::BadRequest(fmt::format("{} is no uin", uin.value()));
   }
   // As long as the Transfer is only drafted, and the store says otherwise.
-  if (options.messaging.move_bug == PlantedMoveBug::kQueueNotFinished && residence.at.known &&
+  if (HOMEPORT_PLANTED("queue-not-finished") && residence.at.known &&
       residence.at.home != options.self) {
     const auto stored = ReadLive(view.store(), AccountKey(shard(), uin));
     const auto account = stored.has_value() ? DecodeAccount(*stored) : std::nullopt;

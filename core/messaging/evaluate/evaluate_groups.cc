@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "core/messaging/evaluate/evaluator_impl.h"
+#include "core/planted.h"
 
 namespace homeport::core {
 
@@ -292,7 +293,7 @@ void Evaluator::Impl::PostToGroup(Uin group, const Residence& residence, const I
 // home stand in one entry with the cursor that passes them.
 bool Evaluator::Impl::IsFirstCopy(Uin user, const Residence& residence, const Intent& fanout) {
   std::string key = RememberedKeyOf(user, fanout.group, ClientMessageId(fanout.group_seq));
-  if (options.messaging.takeover_bug == PlantedTakeoverBug::kCopiesForgotten) return true;
+  if (HOMEPORT_PLANTED("copies-forgotten")) return true;
   if (FindRemembered(key).has_value()) return false;
   Put(key, {residence.at.epoch, kFirst}, EncodeRemembered({{}, now_ms(), fanout.group_seq}));
   return true;

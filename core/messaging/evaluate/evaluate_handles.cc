@@ -4,6 +4,7 @@
 
 #include "core/messaging/evaluate/evaluator_impl.h"
 #include "core/messaging/failover/released_names.h"
+#include "core/planted.h"
 
 namespace homeport::core {
 
@@ -58,7 +59,7 @@ CommandResult Evaluator::Impl::operator()(const AllocateIds& command) {
   result.uin = Uin(MakeId(options.self, (through + 1) * options.shards + shard().value()));
   result.changed = true;
   through += command.count;
-  if (options.messaging.handles.bug == PlantedHandleBug::kIdsNotWritten) return result;
+  if (HOMEPORT_PLANTED("ids-not-written")) return result;
   draft->RaiseIdsThrough(through);
   return result;
 }
@@ -66,7 +67,7 @@ CommandResult Evaluator::Impl::operator()(const AllocateIds& command) {
 // ---- rows
 
 std::string Evaluator::Impl::Compared(std::string_view name) const {
-  if (options.messaging.handles.bug == PlantedHandleBug::kMindsCase) return std::string(name);
+  if (HOMEPORT_PLANTED("minds-case")) return std::string(name);
   return FoldName(name, options.messaging.handles.rules);
 }
 
@@ -149,7 +150,7 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
         before->state == HandleState::kReserved || before->state == HandleState::kOwned;
     const Uin may = before->heir != Uin() ? before->heir : before->owner;
     const bool is_held_back = may != command.owner && now_ms() < before->until_ms &&
-                              names.bug != PlantedHandleBug::kHoldsNothingBack;
+                              !HOMEPORT_PLANTED("holds-nothing-back");
     // A name that is held back for another one is reserved for who is only asked about it.
     if (claimed && is_own && !is_held_back) {
       result.number = before->claim;
@@ -166,7 +167,7 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
                                    fmt::format("this name belongs to {}", before->owner.value())));
     }
     const bool is_over = now_ms() - before->since_ms >= names.claim_lease.count() &&
-                         names.bug == PlantedHandleBug::kExpiresByTime;
+                         HOMEPORT_PLANTED("expires-by-time");
     if (claimed && !is_over) {
       return Refused(Status::Unavailable(fmt::format(
           "{} is claiming this name at this moment; try again", before->owner.value())));
@@ -195,7 +196,7 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
 // An owner that its home has confirmed since its last takeover: that home may have forgotten what
 // it said before.
 bool Evaluator::Impl::IsSure(const Handle& handle) {
-  if (options.messaging.handles.bug == PlantedHandleBug::kTrustsOwned) {
+  if (HOMEPORT_PLANTED("trusts-owned")) {
     return handle.state == HandleState::kOwned;
   }
   return handle.state == HandleState::kOwned &&
@@ -203,7 +204,6 @@ bool Evaluator::Impl::IsSure(const Handle& handle) {
 }
 
 void Evaluator::Impl::Confirm(Uin partition, const HandleNews& news) {
-  const PlantedHandleBug bug = options.messaging.handles.bug;
   const Handle before = FindHandle(partition, news.name).value_or(Handle());
   const bool is_claimed =
       before.state == HandleState::kOwned || before.state == HandleState::kReserved;
@@ -218,7 +218,7 @@ void Evaluator::Impl::Confirm(Uin partition, const HandleNews& news) {
     }
   } else if (is_claimed) {
     return Contend(partition, before, news);
-  } else if (bug != PlantedHandleBug::kConfirmsUnasked) {
+  } else if (!HOMEPORT_PLANTED("confirms-unasked")) {
     return AskNewcomer(partition, before, news);
   }
   Handle owned{HandleState::kOwned, news.owner, news.claim, news.spelled, now_ms()};
@@ -246,7 +246,7 @@ void Evaluator::Impl::AskNewcomer(Uin partition, const Handle& before, const Han
 // Another one says to own what somebody has or is claiming. After a takeover both may be right by
 // what they know, so whoever is here is asked first.
 void Evaluator::Impl::Contend(Uin partition, Handle handle, const HandleNews& news) {
-  if (options.messaging.handles.bug == PlantedHandleBug::kNobodyLoses) return;
+  if (HOMEPORT_PLANTED("nobody-loses")) return;
   // A partition that lost its home may have the releases of a name still before it.
   const bool forgot = view.ResidenceOf(partition).at.epoch.takeover > 0;
   if (IsSure(handle) && !forgot) {
@@ -280,7 +280,7 @@ void Evaluator::Impl::Free(Uin partition, const HandleNews& news) {
   if (!handle.has_value()) return;
   // With a claim all that its owner had before are over.
   const bool is_its = handle->owner == news.owner && handle->claim <= news.claim;
-  if (!is_its && options.messaging.handles.bug != PlantedHandleBug::kFreesWhatever) {
+  if (!is_its && !HOMEPORT_PLANTED("frees-whatever")) {
     const size_t waited = std::erase_if(handle->others, [&](const HandleClaim& one) {
       return one.owner == news.owner && one.claim <= news.claim;
     });
@@ -330,7 +330,7 @@ bool Evaluator::AskAboutClaims() {
 // way.
 bool Evaluator::Impl::AskAboutClaims() {
   const HandleOptions& names = options.messaging.handles;
-  if (names.bug == PlantedHandleBug::kAsksNobody) return false;
+  if (HOMEPORT_PLANTED("asks-nobody")) return false;
   std::vector<std::pair<Uin, std::string>> reserved;
   const std::string prefix = TablePrefix(shard(), Table::kReserved);
   view.store().Scan(prefix, PrefixEnd(prefix), [&](std::string_view key, std::string_view) {
@@ -437,7 +437,7 @@ void Evaluator::Impl::GiveUp(Uin owner, const OwnedHandle& one, Uin heir) {
   OwnedHandles owned = HandlesOf(owner);
   std::erase_if(owned.handles, [&](const OwnedHandle& other) { return other.name == one.name; });
   // Else a command that comes once more would take it back.
-  if (options.messaging.handles.bug != PlantedHandleBug::kReleasedComesBack) {
+  if (!HOMEPORT_PLANTED("released-comes-back")) {
     owned.ended_through = std::max(owned.ended_through, one.claim);
   }
   PutHandles(owner, owned);
@@ -466,7 +466,7 @@ void Evaluator::Impl::AnswerAsk(Uin owner, const HandleNews& news) {
     confirm.asked = true;
     return TellPartition(std::move(confirm));
   }
-  if (options.messaging.handles.bug == PlantedHandleBug::kClaimStaysOpen) {
+  if (HOMEPORT_PLANTED("claim-stays-open")) {
     return TellPartition({HandleTelling::kFree, news.name, news.claim, owner});
   }
   if (news.claim > owned.ended_through) {
@@ -483,7 +483,7 @@ void Evaluator::Impl::AnswerAsk(Uin owner, const HandleNews& news) {
 // spoken of yet. That is nothing that their owner did: what it did in the dead region's tail still
 // counts.
 void Evaluator::Impl::ClaimAnew(Uin owner) {
-  if (options.messaging.handles.bug == PlantedHandleBug::kClaimsNothingAnew) return;
+  if (HOMEPORT_PLANTED("claims-nothing-anew")) return;
   const uint32_t takeover = view.ResidenceOf(owner).at.epoch.takeover;
   OwnedHandles owned = HandlesOf(owner);
   std::vector<HandleNews> told;

@@ -1,5 +1,7 @@
 #include "core/messaging/evaluate/evaluator_impl.h"
 
+#include "core/planted.h"
+
 namespace homeport::core {
 
 namespace {
@@ -20,7 +22,7 @@ Verdict Evaluator::Impl::Judge(Uin uin, const Residence& residence, MastershipEp
     const bool waits = unparking != uin && view.CountersOf(uin).unparking;
     return waits ? Verdict::kPark : Verdict::kHere;
   }
-  if (options.messaging.move_bug == PlantedMoveBug::kEpochNotCompared) return Verdict::kForward;
+  if (HOMEPORT_PLANTED("epoch-not-compared")) return Verdict::kForward;
   // Each forward raises the epoch, so forwarding ends.
   return at.epoch > behind ? Verdict::kForward : Verdict::kPark;
 }
@@ -51,7 +53,7 @@ void Evaluator::Impl::TakeMessage(Uin to, MastershipEpoch behind, const Intent& 
     case Verdict::kPark:
       return Park(to, behind, intent, origin);
     case Verdict::kForward:
-      if (options.messaging.move_bug == PlantedMoveBug::kForwardsNothing) return;
+      if (HOMEPORT_PLANTED("forwards-nothing")) return;
       return draft->AddIntent(intent, {{residence.at.home, shard(), residence.at.epoch, {to}}});
     case Verdict::kHere:
       break;
@@ -85,7 +87,7 @@ void Evaluator::Impl::TakeMessage(Uin to, MastershipEpoch behind, const Intent& 
 
 void Evaluator::Impl::Park(Uin target, MastershipEpoch behind, const Intent& intent,
                            const Origin& origin) {
-  if (options.messaging.move_bug == PlantedMoveBug::kParksNothing) return;
+  if (HOMEPORT_PLANTED("parks-nothing")) return;
   const Target address{options.self, shard(), behind, {target}};
   Put(ParkedKey(shard(), target, origin.source, origin.seq, origin.index), {{}, kFirst},
       EncodePendingIntent(address, intent, now_ms()));
@@ -99,7 +101,7 @@ void Evaluator::Impl::Unpark(Uin uin) {
   const HomeOf at = view.ResidenceOf(uin).at;
   const bool served = at.known && at.adopted && at.home == options.self;
   if (!served && at.home == options.self) return;
-  if (!served && options.messaging.move_bug == PlantedMoveBug::kParkedStay) return;
+  if (!served && HOMEPORT_PLANTED("parked-stay")) return;
   unparking = uin;
   const std::vector<std::string> keys = view.ParkedKeys(uin, kUnparkedBytesMax);
   const uint64_t until = draft->bytes() + kUnparkedBytesMax;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/messaging/evaluate/evaluator_impl.h"
+#include "core/planted.h"
 
 namespace homeport::core {
 
@@ -77,8 +78,8 @@ CommandResult Evaluator::Impl::operator()(const MoveHome& command) {
 }
 
 std::optional<Position> Evaluator::Impl::NotReplayed(const AccountInfo& account) const {
-  if (options.messaging.move_bug == PlantedMoveBug::kAdoptsUnreplayed) return std::nullopt;
-  const bool capped = options.messaging.takeover_bug != PlantedTakeoverBug::kDepsUncapped;
+  if (HOMEPORT_PLANTED("adopts-unreplayed")) return std::nullopt;
+  const bool capped = !HOMEPORT_PLANTED("deps-uncapped");
   return FirstMissing(view.store(), capped ? view.takeovers() : Takeovers(), account.deps);
 }
 

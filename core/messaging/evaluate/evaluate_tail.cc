@@ -11,6 +11,7 @@
 #include "core/messaging/failover/tail_entry.h"
 #include "core/messaging/model/executed.h"
 #include "core/messaging/model/group_places.h"
+#include "core/planted.h"
 
 namespace homeport::core {
 
@@ -61,7 +62,7 @@ uint64_t NextPlace(DraftedView& view, ShardId shard, Uin group, uint64_t after) 
 Status Evaluator::Reconcile(StreamId tail, Seq seq, std::string_view payload) {
   CHECK(impl_->draft.has_value(), "Reconcile needs an open entry");
   if (!payload.empty()) RETURN_IF_ERROR(impl_->ReconcileEntry(tail, payload));
-  if (impl_->options.messaging.takeover_bug != PlantedTakeoverBug::kTailForgotten) {
+  if (!HOMEPORT_PLANTED("tail-forgotten")) {
     impl_->draft->Reconciled(tail, seq);
   }
   return {};
@@ -96,7 +97,7 @@ void Evaluator::Impl::CopyRow(TailRow row, const Takeover& death, WallMs written
   // What it ordered of regions was for then, and the journal tells it.
   if (TableOf(row.key) == Table::kRegionState) return;
   if (TableOf(row.key) == Table::kJournal) {
-    if (options.messaging.takeover_bug == PlantedTakeoverBug::kJournalLeft) return;
+    if (HOMEPORT_PLANTED("journal-left")) return;
     if (here.has_value() && here->stamp >= row.stamp) return;
     if (row.deleted) return Delete(row.key, row.stamp);
     return Put(row.key, row.stamp, row.value);
@@ -210,7 +211,6 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
     default:
       break;
   }
-  const PlantedTakeoverBug bug = options.messaging.takeover_bug;
   const std::optional<Taken> before = FindTaken(owner, row.key);
   const bool is_same_tail = before.has_value() && before->takeover == news.takeover;
   if (is_same_tail && row.stamp < before->stamp) return;
@@ -219,7 +219,7 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
   // had moved on from the dead region before, with one above the row's.
   const Stamp last = LastChangeOf(row.key);
   const bool is_free = IsUnchanged(last, row, news) || (is_same_tail && before->as == last) ||
-                       bug == PlantedTakeoverBug::kTailOverwrites;
+                       HOMEPORT_PLANTED("tail-overwrites");
   // What could not be taken is tried again: it may have lacked a row that was restated since.
   const bool was_refused =
       is_same_tail && is_free &&
@@ -241,7 +241,7 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
   // As free as it was; but a later row is noted though it changes nothing: one between the two may
   // still come, from another dead region.
   if (is_taken && as.epoch.takeover < news.takeover && row.stamp <= as) return;
-  if (bug == PlantedTakeoverBug::kTakenForgotten) return;
+  if (HOMEPORT_PLANTED("taken-forgotten")) return;
   NoteTaken(owner, row.key, {news.takeover, row.stamp, is_free ? as : Stamp()});
 }
 
@@ -434,7 +434,7 @@ void Evaluator::Impl::PutNext(std::string key, Uin owner, std::string value) {
 }
 
 void Evaluator::Impl::AddConflict(Uin owner, const TailRow& row, const TailNews& news) {
-  if (options.messaging.takeover_bug == PlantedTakeoverBug::kConflictDropped) return;
+  if (HOMEPORT_PLANTED("conflict-dropped")) return;
   PutNext(
       ConflictKey(shard(), owner, row.key, news.takeover), owner,
       EncodeConflict({news.takeover, WrittenAtMs(row, news), row.deleted, row.value, row.stamp}));

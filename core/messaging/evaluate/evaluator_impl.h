@@ -25,6 +25,7 @@
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
 #include "core/messaging/query/records.h"
+#include "core/planted.h"
 
 namespace homeport::core {
 
@@ -121,7 +122,7 @@ struct Evaluator::Impl {
   std::optional<Remembered> FindRemembered(const std::string& key) {
     const std::optional<Row> row = view.Find(key);
     if (!row.has_value() || row->deleted) return std::nullopt;
-    if (options.messaging.move_bug == PlantedMoveBug::kMemoryStays &&
+    if (HOMEPORT_PLANTED("memory-stays") &&
         row->stamp.epoch < view.ResidenceOf(OwnerOfKey(key)).at.epoch) {
       return std::nullopt;
     }

@@ -5,13 +5,12 @@
 
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
+#include "core/planted.h"
 #include "replicator/tests/devices.h"
 #include "replicator/tests/moves.h"
 
 namespace homeport::replicator {
 namespace {
-
-using core::PlantedMoveBug;
 
 void ExpectOneHomeEach(World& world, const Chat& chat) {
   const auto check = [&](Uin uin) {
@@ -39,10 +38,10 @@ struct Seen {
   uint64_t adopted = 0;
 };
 
-void RunMovingWorld(uint64_t seed, PlantedMoveBug bug, Seen* seen) {
+void RunMovingWorld(uint64_t seed, std::string_view bug, Seen* seen) {
   WorldOptions options = RandomWorld(seed);
   options.regions = 3;
-  options.region.messaging.move_bug = bug;
+  const core::ScopedPlantedBug planted(bug);
   options.region.messaging.inbox_retention = milliseconds(500 + seed * 97 % 3000);
   options.region.messaging.ack_items = 1 + seed % 4;
   options.region.messaging.ack_age = milliseconds(700);
@@ -84,7 +83,7 @@ void RunMovingWorld(uint64_t seed, PlantedMoveBug bug, Seen* seen) {
 
 TEST(RegionMovesTest, NothingIsLostNorTwiceWhoeverMovesAndWhateverFails) {
   Seen seen;
-  RunSeeds(40, [&](uint64_t seed) { RunMovingWorld(seed, PlantedMoveBug::kNone, &seen); });
+  RunSeeds(40, [&](uint64_t seed) { RunMovingWorld(seed, "", &seen); });
   if (NumberOf("HOMEPORT_SEED", 0) != 0) return;
   EXPECT_GT(seen.moved, 500u);
   EXPECT_GT(seen.adopted, 100u);
@@ -92,9 +91,9 @@ TEST(RegionMovesTest, NothingIsLostNorTwiceWhoeverMovesAndWhateverFails) {
 
 // What the inbox of a user has in its new home at the moment when that serves it again, after it
 // has lost its store. `twice`: it ends again when its store has the Adopt, and not what that needs.
-size_t InboxWhenServedAgain(PlantedMoveBug bug, bool twice = false) {
+size_t InboxWhenServedAgain(std::string_view bug, bool twice = false) {
   WorldOptions options;
-  options.region.messaging.move_bug = bug;
+  const core::ScopedPlantedBug planted(bug);
   options.relay_load = seconds(1);
   World world(options);
   const Uin alice = world.MustCreate(0, AccountKind::kUser, "alice");
@@ -121,18 +120,18 @@ size_t InboxWhenServedAgain(PlantedMoveBug bug, bool twice = false) {
 }
 
 TEST(RegionMovesTest, ServesWhoItAdoptedOnlyWhenAllIsHereAgain) {
-  EXPECT_EQ(InboxWhenServedAgain(PlantedMoveBug::kNone), 5u);
-  EXPECT_LT(InboxWhenServedAgain(PlantedMoveBug::kServesAfterRestart), 5u);
+  EXPECT_EQ(InboxWhenServedAgain(""), 5u);
+  EXPECT_LT(InboxWhenServedAgain("serves-after-restart"), 5u);
 }
 
 TEST(RegionMovesTest, WaitsForWhatAnAdoptNeedsAfterASecondRestartToo) {
-  EXPECT_EQ(InboxWhenServedAgain(PlantedMoveBug::kNone, true), 5u);
+  EXPECT_EQ(InboxWhenServedAgain("", true), 5u);
 }
 
 // ---- each rule left out is noticed
 
 struct Planted {
-  PlantedMoveBug bug;
+  std::string_view bug;
   const char* name;
   uint64_t seeds_max;
 };
@@ -161,18 +160,17 @@ TEST_P(PlantedMoveTest, IsFound) {
   FAIL() << GetParam().name << " was not found in " << GetParam().seeds_max << " seeds";
 }
 
-// kServesAfterRestart is above; kParkedStay needs more parked than one entry takes:
-// core/tests/messaging/evaluate_moves_test.cc.
-INSTANTIATE_TEST_SUITE_P(
-    Rules, PlantedMoveTest,
-    testing::Values(Planted{PlantedMoveBug::kQueueNotFinished, "QueueNotFinished", 20},
-                    Planted{PlantedMoveBug::kAdoptsUnreplayed, "AdoptsUnreplayed", 20},
-                    Planted{PlantedMoveBug::kForwardsNothing, "ForwardsNothing", 20},
-                    Planted{PlantedMoveBug::kEpochNotCompared, "EpochNotCompared", 20},
-                    Planted{PlantedMoveBug::kParksNothing, "ParksNothing", 20},
-                    Planted{PlantedMoveBug::kLateItemsRise, "LateItemsRise", 20},
-                    Planted{PlantedMoveBug::kMemoryStays, "MemoryStays", 20}),
-    [](const auto& planted) { return planted.param.name; });
+// "serves-after-restart" is above; "parked-stay" needs more parked than one entry takes:
+// core/tests/messaging/evaluate/evaluate_moves_test.cc.
+INSTANTIATE_TEST_SUITE_P(Rules, PlantedMoveTest,
+                         testing::Values(Planted{"queue-not-finished", "QueueNotFinished", 20},
+                                         Planted{"adopts-unreplayed", "AdoptsUnreplayed", 20},
+                                         Planted{"forwards-nothing", "ForwardsNothing", 20},
+                                         Planted{"epoch-not-compared", "EpochNotCompared", 20},
+                                         Planted{"parks-nothing", "ParksNothing", 20},
+                                         Planted{"late-items-rise", "LateItemsRise", 20},
+                                         Planted{"memory-stays", "MemoryStays", 20}),
+                         [](const auto& planted) { return planted.param.name; });
 
 }  // namespace
 }  // namespace homeport::replicator

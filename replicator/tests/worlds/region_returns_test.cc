@@ -6,6 +6,7 @@
 #include "core/messaging/model/user_rows.h"
 #include "core/messaging/query/queries.h"
 #include "core/messaging/query/records.h"
+#include "core/planted.h"
 #include "replicator/tests/chat.h"
 #include "replicator/tests/failovers.h"
 
@@ -13,7 +14,6 @@ namespace homeport::replicator {
 namespace {
 
 using core::ClientMessageId;
-using core::PlantedTakeoverBug;
 
 TakeoverOptions Quickly() {
   return {milliseconds(150), seconds(2), milliseconds(300)};
@@ -29,8 +29,8 @@ core::HandleOptions Names() {
 // Region 0 is cut off and works on; region 1 goes on for it; region 2 looks on.
 class Return {
  public:
-  explicit Return(PlantedTakeoverBug bug = PlantedTakeoverBug::kNone)
-      : world_(OptionsOf(bug)), failovers_(&world_) {
+  explicit Return(std::string_view bug = "")
+      : planted_(bug), world_(Options()), failovers_(&world_) {
     alice_ = world_.MustCreate(0, AccountKind::kUser, "alice");
     bob_ = world_.MustCreate(2, AccountKind::kUser, "bob");
   }
@@ -95,14 +95,14 @@ class Return {
   }
 
  private:
-  static WorldOptions OptionsOf(PlantedTakeoverBug bug) {
+  static WorldOptions Options() {
     WorldOptions options;
     options.region.takeover = Quickly();
-    options.region.messaging.takeover_bug = bug;
     options.region.messaging.handles = Names();
     return options;
   }
 
+  core::ScopedPlantedBug planted_;
   World world_;
   Failovers failovers_;
   Uin alice_;
@@ -755,7 +755,7 @@ TEST(RegionReturnsTest, AnHeirsHeirReadsOn) {
 
 TEST(RegionReturnsTest, PlantedBugsAreSeen) {
   {
-    Return scene(PlantedTakeoverBug::kTailOverwrites);
+    Return scene("tail-overwrites");
     scene.CutOff();
     scene.Put(0, "old");
     scene.TakeOver();
@@ -764,7 +764,7 @@ TEST(RegionReturnsTest, PlantedBugsAreSeen) {
     EXPECT_EQ(scene.Record(), "old") << "see WhatBothSidesChangedIsAConflict";
   }
   {
-    Return scene(PlantedTakeoverBug::kConflictDropped);
+    Return scene("conflict-dropped");
     scene.CutOff();
     scene.Put(0, "old");
     scene.TakeOver();
@@ -773,7 +773,7 @@ TEST(RegionReturnsTest, PlantedBugsAreSeen) {
     EXPECT_TRUE(scene.Conflicts().empty()) << "see WhatBothSidesChangedIsAConflict";
   }
   {
-    Return scene(PlantedTakeoverBug::kTakenForgotten);
+    Return scene("taken-forgotten");
     scene.CutOff();
     scene.Put(0, "first");
     scene.world().RunFor(seconds(1));
@@ -783,7 +783,7 @@ TEST(RegionReturnsTest, PlantedBugsAreSeen) {
     EXPECT_EQ(scene.Record(), "first") << "see ARowThatNobodyChangedIsTaken";
   }
   {
-    Return scene(PlantedTakeoverBug::kTailForgotten);
+    Return scene("tail-forgotten");
     scene.CutOff();
     scene.Put(0, "old");
     scene.TakeOver();

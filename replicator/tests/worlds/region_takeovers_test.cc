@@ -9,6 +9,7 @@
 
 #include "core/messaging/entries/entry.h"
 #include "core/messaging/query/queries.h"
+#include "core/planted.h"
 #include "replicator/tests/chat.h"
 #include "replicator/tests/devices.h"
 #include "replicator/tests/failovers.h"
@@ -21,9 +22,6 @@
 
 namespace homeport::replicator {
 namespace {
-
-using core::PlantedHandleBug;
-using core::PlantedTakeoverBug;
 
 TakeoverOptions Quickly() {
   return {milliseconds(150), seconds(2), milliseconds(300)};
@@ -254,9 +252,8 @@ TEST_F(RegionTakeoversTest, ANewRegionThatIsTheLastOneGoesOnAlone) {
 // ---- random worlds
 
 struct Bugs {
-  PlantedTakeoverBug region = PlantedTakeoverBug::kNone;
+  std::string_view region = {};  // The name of a HOMEPORT_PLANTED bug.
   PlantedClerkBug clerk = PlantedClerkBug::kNone;
-  PlantedHandleBug handles = PlantedHandleBug::kNone;
   PlantedBug world = PlantedBug::kNone;
   bool operator==(const Bugs&) const = default;
 };
@@ -356,7 +353,7 @@ class RandomTakeovers {
   // Where a bug lets something never end there is another seed to try, which is cheaper; but for
   // the one that is found by just that.
   static core::Duration PatienceWith(const Bugs& bugs) {
-    const bool is_short = bugs != Bugs() && bugs.region != PlantedTakeoverBug::kDepsUncapped;
+    const bool is_short = bugs != Bugs() && bugs.region != "deps-uncapped";
     return seconds(is_short ? 15 : 120);
   }
   static uint16_t RegionsOf(uint64_t seed) { return static_cast<uint16_t>(3 + seed % 2); }
@@ -367,9 +364,7 @@ class RandomTakeovers {
     WorldOptions options = RandomWorld(seed);
     options.regions = RegionsOf(seed);
     options.region.messaging.handles = NamesOf(seed);
-    options.region.messaging.handles.bug = bugs.handles;
     options.region.takeover = Quickly();
-    options.region.messaging.takeover_bug = bugs.region;
     options.plant = bugs.world;
     if (seed % 3 == 1) options.relay_load = milliseconds(100);
     if (seed % 4 < 2) options.buffered_bytes = 0;
@@ -651,7 +646,7 @@ TEST(PlantedTakeoverBugTest, WhoIsNotBornYetIsBornNowhereWhenBirthsAreForgotten)
   bool created = false;
   WorldOptions options;
   options.region.takeover = Quickly();
-  options.region.messaging.takeover_bug = PlantedTakeoverBug::kBirthsForgotten;
+  const core::ScopedPlantedBug planted("births-forgotten");
   World world(options);
   Failovers failovers(&world);
   const Uin alice = world.Must(0, core::NewUin{}).uin;
@@ -678,6 +673,7 @@ void PrintTo(const Planted& planted, std::ostream* out) {
 class PlantedTakeoverTest : public testing::TestWithParam<Planted> {};
 
 TEST_P(PlantedTakeoverTest, IsFoundForItsReason) {
+  const core::ScopedPlantedBug planted(GetParam().bugs.region);
   std::string others;
   for (uint64_t seed = 1; seed <= 300; ++seed) {
     testing::TestPartResultArray results;
@@ -702,23 +698,21 @@ TEST_P(PlantedTakeoverTest, IsFoundForItsReason) {
 INSTANTIATE_TEST_SUITE_P(
     Rules, PlantedTakeoverTest,
     testing::Values(
-        Planted{"AnswersUnflushed", {PlantedTakeoverBug::kAnswersUnflushed, {}}, "took part"},
-        Planted{"FreezeForgotten", {PlantedTakeoverBug::kFreezeForgotten, {}}, "took part"},
-        Planted{"ConfirmsUnfilled", {PlantedTakeoverBug::kConfirmsUnfilled, {}}, "took part"},
-        Planted{"RolesIgnored", {PlantedTakeoverBug::kRolesIgnored, {}}, "what person"},
-        Planted{"ParkedIgnored", {PlantedTakeoverBug::kParkedIgnored, {}}, "parked in region"},
-        Planted{"CopiesForgotten", {PlantedTakeoverBug::kCopiesForgotten, {}}, "twice"},
-        Planted{"DepsUncapped", {PlantedTakeoverBug::kDepsUncapped, {}}, "all are accepted"},
-        Planted{"JournalLeft", {PlantedTakeoverBug::kJournalLeft, {}}, "history"},
-        Planted{"ConflictDropped", {PlantedTakeoverBug::kConflictDropped, {}}, "was told that"},
+        Planted{"AnswersUnflushed", {"answers-unflushed", {}}, "took part"},
+        Planted{"FreezeForgotten", {"freeze-forgotten", {}}, "took part"},
+        Planted{"ConfirmsUnfilled", {"confirms-unfilled", {}}, "took part"},
+        Planted{"RolesIgnored", {"roles-ignored", {}}, "what person"},
+        Planted{"ParkedIgnored", {"parked-ignored", {}}, "parked in region"},
+        Planted{"CopiesForgotten", {"copies-forgotten", {}}, "twice"},
+        Planted{"DepsUncapped", {"deps-uncapped", {}}, "all are accepted"},
+        Planted{"JournalLeft", {"journal-left", {}}, "history"},
+        Planted{"ConflictDropped", {"conflict-dropped", {}}, "was told that"},
         Planted{"CursorOneTooFar", {.world = PlantedBug::kTakeoverCursorOneTooFar}, "what person"},
         Planted{"CutsAtTheLowest", {{}, PlantedClerkBug::kCutsAtTheLowest}, "took part"},
         Planted{"LeavesOneOut", {{}, PlantedClerkBug::kLeavesOneOut}, "took part"},
-        Planted{"NobodyLoses", {{}, {}, PlantedHandleBug::kNobodyLoses}, "does not know"},
-        Planted{"ExpiresByTime",
-                {{}, {}, PlantedHandleBug::kExpiresByTime},
-                "line, after takeover [1-9]"},
-        Planted{"IdsNotWritten", {{}, {}, PlantedHandleBug::kIdsNotWritten}, "given out twice"}),
+        Planted{"NobodyLoses", {"nobody-loses", {}}, "does not know"},
+        Planted{"ExpiresByTime", {"expires-by-time", {}}, "line, after takeover [1-9]"},
+        Planted{"IdsNotWritten", {"ids-not-written", {}}, "given out twice"}),
     [](const auto& planted) { return planted.param.name; });
 
 }  // namespace

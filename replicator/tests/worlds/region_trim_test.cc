@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "core/messaging/entries/entry.h"
+#include "core/planted.h"
 #include "replicator/region.h"
 #include "replicator/tests/chat.h"
 #include "replicator/tests/world.h"
@@ -192,13 +193,16 @@ TEST(PlantedTrimBugTest, AppliedTakenForDurable) {
   ExpectFound([](WorldOptions* o) { o->plant = PlantedBug::kFlushesNothing; });
 }
 TEST(PlantedTrimBugTest, IntentsNotAskedFor) {
-  ExpectFound([](WorldOptions* o) { o->region.trim_bug = PlantedTrimBug::kIntentsIgnored; });
+  const core::ScopedPlantedBug planted("intents-ignored");
+  ExpectFound([](WorldOptions*) {});
 }
 TEST(PlantedTrimBugTest, OneShardNotAskedForIntents) {
-  ExpectFound([](WorldOptions* o) { o->region.trim_bug = PlantedTrimBug::kShardForgotten; });
+  const core::ScopedPlantedBug planted("shard-forgotten");
+  ExpectFound([](WorldOptions*) {});
 }
 TEST(PlantedTrimBugTest, ConsumptionBelievedTooEarly) {
-  ExpectFound([](WorldOptions* o) { o->region.trim_bug = PlantedTrimBug::kClaimsUncovered; });
+  const core::ScopedPlantedBug planted("claims-uncovered");
+  ExpectFound([](WorldOptions*) {});
 }
 TEST(PlantedTrimBugTest, GivenUpTooEarly) {
   ExpectFound([](WorldOptions* o) { o->region.retention_time = seconds(1); });

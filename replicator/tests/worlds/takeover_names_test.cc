@@ -14,18 +14,18 @@
 #include "core/messaging/model/handles.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
+#include "core/planted.h"
 #include "replicator/tests/failovers.h"
 #include "replicator/tests/namers.h"
 
 namespace homeport::replicator {
 namespace {
 
-using core::PlantedHandleBug;
 using core::Uin;
 
 class NamesWorld {
  public:
-  explicit NamesWorld(PlantedHandleBug bug) : world_(OptionsOf(bug)) {}
+  explicit NamesWorld(std::string_view bug) : planted_(bug), world_(Options()) {}
 
   World& world() { return world_; }
   Uin Create(size_t region, const std::string& name) {
@@ -77,10 +77,9 @@ class NamesWorld {
   }
 
  private:
-  static WorldOptions OptionsOf(PlantedHandleBug bug) {
+  static WorldOptions Options() {
     WorldOptions options;
     options.region.messaging.handles = Namers::Options(options.regions);
-    options.region.messaging.handles.bug = bug;
     options.region.takeover = {milliseconds(150), seconds(2), milliseconds(300)};
     return options;
   }
@@ -88,6 +87,7 @@ class NamesWorld {
     return core::PartitionOfHandle(name, Namers::Options(3));
   }
 
+  core::ScopedPlantedBug planted_;
   World world_;
   Failovers failovers_{&world_};
   std::vector<Uin> users_;
@@ -96,7 +96,7 @@ class NamesWorld {
 
 // Its home and the partition's have died, and only what the partition did then is known: the name
 // went to another one.
-std::string ReleasedUnheard(PlantedHandleBug bug) {
+std::string ReleasedUnheard(std::string_view bug) {
   NamesWorld names(bug);
   const Uin alice = names.Create(0, "alice");
   const Uin carol = names.Create(2, "carol");
@@ -113,7 +113,7 @@ std::string ReleasedUnheard(PlantedHandleBug bug) {
 }
 
 // The same, and what is known is that she has the name.
-std::string ClaimedUnheard(PlantedHandleBug bug) {
+std::string ClaimedUnheard(std::string_view bug) {
   NamesWorld names(bug);
   const Uin alice = names.Create(0, "alice");
   const std::string name = names.NameAt(1);
@@ -127,7 +127,7 @@ std::string ClaimedUnheard(PlantedHandleBug bug) {
 
 // Only the partition knew of her claim. She has moved since, and released the name at her new home:
 // what both homes have to say of it comes in any order.
-std::string ReservedUnheard(PlantedHandleBug bug) {
+std::string ReservedUnheard(std::string_view bug) {
   NamesWorld names(bug);
   const Uin alice = names.Create(2, "alice");
   const std::string name = names.NameAt(0);
@@ -144,18 +144,18 @@ std::string ReservedUnheard(PlantedHandleBug bug) {
 }
 
 TEST(TakeoverNamesTest, WhoLostItsHomeClaimsItsNamesAnew) {
-  EXPECT_EQ(ReleasedUnheard(PlantedHandleBug::kNone), "");
-  EXPECT_NE(ReleasedUnheard(PlantedHandleBug::kClaimsNothingAnew), "");
+  EXPECT_EQ(ReleasedUnheard(""), "");
+  EXPECT_NE(ReleasedUnheard("claims-nothing-anew"), "");
 }
 
 TEST(TakeoverNamesTest, AnOwnerWhoseHomeWasTakenOverIsAskedAgain) {
-  EXPECT_EQ(ClaimedUnheard(PlantedHandleBug::kNone), "");
-  EXPECT_NE(ClaimedUnheard(PlantedHandleBug::kTrustsOwned), "");
+  EXPECT_EQ(ClaimedUnheard(""), "");
+  EXPECT_NE(ClaimedUnheard("trusts-owned"), "");
 }
 
 TEST(TakeoverNamesTest, AClaimThatNobodyKnowsOfIsAskedAbout) {
-  EXPECT_EQ(ReservedUnheard(PlantedHandleBug::kNone), "");
-  EXPECT_NE(ReservedUnheard(PlantedHandleBug::kConfirmsUnasked), "");
+  EXPECT_EQ(ReservedUnheard(""), "");
+  EXPECT_NE(ReservedUnheard("confirms-unasked"), "");
 }
 
 }  // namespace

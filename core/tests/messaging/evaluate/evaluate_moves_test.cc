@@ -1,5 +1,6 @@
 // Users and groups that move from home to home: docs/mastership.md, rule by rule.
 #include "core/messaging/query/snapshot.h"
+#include "core/planted.h"
 #include "core/tests/messaging/evaluator_test.h"
 
 namespace homeport::core {
@@ -159,10 +160,9 @@ TEST_F(MovesTest, WhatComesBeforeItsUserIsParkedAndDeliveredInOrder) {
 }
 
 // What is parked does not fit into the entry of the Adopt, and she moves on.
-std::vector<SyncMessage> ParkALotAndMoveOn(PlantedMoveBug bug) {
-  MessagingOptions options;
-  options.move_bug = bug;
-  World world(3, kShards, options);
+std::vector<SyncMessage> ParkALotAndMoveOn(std::string_view bug) {
+  const ScopedPlantedBug planted(bug);
+  World world(3, kShards, MessagingOptions());
   const Uin alice = world.NewAccount(0, AccountKind::kUser, "alice");
   const Uin bob = world.NewAccount(2, AccountKind::kUser, "bob");
   world.Settle();
@@ -191,8 +191,8 @@ std::vector<SyncMessage> ParkALotAndMoveOn(PlantedMoveBug bug) {
 }
 
 TEST(MovesParkedTest, WhatIsLeftParkedAtTheTransferIsSentOn) {
-  EXPECT_EQ(ParkALotAndMoveOn(PlantedMoveBug::kNone).size(), 20u);
-  EXPECT_LT(ParkALotAndMoveOn(PlantedMoveBug::kParkedStay).size(), 20u);
+  EXPECT_EQ(ParkALotAndMoveOn("").size(), 20u);
+  EXPECT_LT(ParkALotAndMoveOn("parked-stay").size(), 20u);
 }
 
 TEST_F(MovesTest, AGroupMovesWithItsMembersAndFollowsThem) {

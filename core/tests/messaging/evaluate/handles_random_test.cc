@@ -12,6 +12,7 @@
 #include "core/messaging/model/handles.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
+#include "core/planted.h"
 #include "core/tests/messaging/name_spec.h"
 #include "core/tests/messaging/world.h"
 
@@ -32,10 +33,10 @@ struct Seen {
 
 class HandlesWorld {
  public:
-  HandlesWorld(uint64_t seed, PlantedHandleBug bug, PlantedMoveBug move_bug, Seen* seen)
+  HandlesWorld(uint64_t seed, Seen* seen)
       : random_(seed),
         held_back_(seed % 2 == 0),
-        options_(Options(held_back_, bug, move_bug)),
+        options_(Options(held_back_)),
         world_(kRegions, kShards, options_),
         seen_(seen) {}
 
@@ -58,13 +59,11 @@ class HandlesWorld {
   }
 
  private:
-  static MessagingOptions Options(bool held_back, PlantedHandleBug bug, PlantedMoveBug move_bug) {
+  static MessagingOptions Options(bool held_back) {
     MessagingOptions options;
     options.handles.born_in = kRegions;
     options.handles.partitions = 4;
     options.handles.held_back = held_back ? std::chrono::hours(24 * 365) : std::chrono::hours(0);
-    options.handles.bug = bug;
-    options.move_bug = move_bug;
     return options;
   }
 
@@ -396,7 +395,7 @@ class HandlesWorld {
 TEST(HandlesRandomTest, ANameHasOneOwnerWhateverHappens) {
   Seen seen;
   for (uint64_t seed = 1; seed <= 500; ++seed) {
-    HandlesWorld world(seed, PlantedHandleBug::kNone, PlantedMoveBug::kNone, &seen);
+    HandlesWorld world(seed, &seen);
     ASSERT_EQ(world.Run(), "") << "seed " << seed;
   }
   for (const uint64_t count : {seen.claimed, seen.taken, seen.released, seen.looked, seen.given_up,
@@ -407,8 +406,7 @@ TEST(HandlesRandomTest, ANameHasOneOwnerWhateverHappens) {
 
 struct Planted {
   const char* name;
-  PlantedHandleBug bug;
-  PlantedMoveBug move_bug;
+  std::string_view bug;
   const char* found;  // in what the world complains of
 };
 void PrintTo(const Planted& planted, std::ostream* out) {
@@ -418,10 +416,10 @@ void PrintTo(const Planted& planted, std::ostream* out) {
 class PlantedHandleTest : public testing::TestWithParam<Planted> {};
 
 TEST_P(PlantedHandleTest, IsFoundForItsOwnReason) {
+  const ScopedPlantedBug planted(GetParam().bug);
   Seen seen;
   for (uint64_t seed = 1; seed <= 4000; ++seed) {
-    const std::string complaint =
-        HandlesWorld(seed, GetParam().bug, GetParam().move_bug, &seen).Run();
+    const std::string complaint = HandlesWorld(seed, &seen).Run();
     if (complaint.find(GetParam().found) == std::string::npos) continue;
     RecordProperty("seed", static_cast<int>(seed));
     return;
@@ -429,23 +427,20 @@ TEST_P(PlantedHandleTest, IsFoundForItsOwnReason) {
   FAIL() << GetParam().name << " was not found";
 }
 
-using Bug = PlantedHandleBug;
-constexpr auto kNoMoveBug = PlantedMoveBug::kNone;
 INSTANTIATE_TEST_SUITE_P(
     Rules, PlantedHandleTest,
     testing::Values(
-        Planted{"ExpiresByTime", Bug::kExpiresByTime, kNoMoveBug, "not linearizable"},
-        Planted{"ClaimStaysOpen", Bug::kClaimStaysOpen, kNoMoveBug, "not linearizable"},
-        Planted{"AsksNobody", Bug::kAsksNobody, kNoMoveBug, "stays reserved"},
-        Planted{"FreesWhatever", Bug::kFreesWhatever, kNoMoveBug, "not linearizable"},
-        Planted{"ReleasedComesBack", Bug::kReleasedComesBack, kNoMoveBug, "not linearizable"},
-        Planted{"MindsCase", Bug::kMindsCase, kNoMoveBug, "not linearizable"},
-        Planted{"HoldsNothingBack", Bug::kHoldsNothingBack, kNoMoveBug, "not linearizable"},
-        Planted{"IdsNotWritten", Bug::kIdsNotWritten, kNoMoveBug, "twice"},
+        Planted{"ExpiresByTime", "expires-by-time", "not linearizable"},
+        Planted{"ClaimStaysOpen", "claim-stays-open", "not linearizable"},
+        Planted{"AsksNobody", "asks-nobody", "stays reserved"},
+        Planted{"FreesWhatever", "frees-whatever", "not linearizable"},
+        Planted{"ReleasedComesBack", "released-comes-back", "not linearizable"},
+        Planted{"MindsCase", "minds-case", "not linearizable"},
+        Planted{"HoldsNothingBack", "holds-nothing-back", "not linearizable"},
+        Planted{"IdsNotWritten", "ids-not-written", "twice"},
         // What a forward loses is asked for again, so a home that forwards nothing does no harm
         // here.
-        Planted{"AdoptsUnreplayed", Bug::kNone, PlantedMoveBug::kAdoptsUnreplayed,
-                "not linearizable"}),
+        Planted{"AdoptsUnreplayed", "adopts-unreplayed", "not linearizable"}),
     [](const auto& planted) { return planted.param.name; });
 
 }  // namespace
