@@ -1,0 +1,116 @@
+"""A cluster directory written by the release returns the same results, and accepts new writes."""
+
+from datetime import timedelta
+from typing import Any
+
+import fixture
+from compare import differences
+from harness import Cluster, check, scratch_directory
+
+TAKEN = 16
+REFUSED = 23
+
+
+def changed_results(cluster: Cluster, recorded: list[Any]) -> list[str]:
+    """Runs recorded commands again, and returns how their output differs from the recording."""
+    return [f"homeport {' '.join(one['command'])}: {difference}" for one in recorded
+            for difference in differences(one["output"], cluster.json(*one["command"]))]
+
+
+def check_replica_logs_are_intact(cluster: Cluster) -> None:
+    replicas = sorted(cluster.data.glob("*/replica-*"))
+    check(len(replicas) == 12, f"three regions and a former incarnation have replicas: {replicas}")
+    for replica in replicas:
+        report = cluster.json("queue", "verify", replica)
+        check(report["intact"] and report["would_start"], report)
+
+
+def check_reads_are_unchanged(cluster: Cluster, reads: list[Any]) -> None:
+    changes = changed_results(cluster, reads)
+    check(reads and not changes, "\n".join(changes))
+
+
+def check_a_changed_result_is_noticed(cluster: Cluster) -> None:
+    doctored = {"command": ["user", "show", "carol"], "output": {"home": "ca"}}
+    changes = changed_results(cluster, [doctored])
+    check(changes == ['homeport user show carol: .home was "ca" and is "hk"'], changes)
+
+
+def check_retries_deliver_nothing(cluster: Cluster, recording: Any) -> None:
+    """Old client message ids return the old message ids, and leave every inbox as it was."""
+    check_reads_are_unchanged(cluster, recording["sends"])
+    cluster.settle()
+    check_reads_are_unchanged(
+        cluster, [read for read in recording["reads"] if read["command"][0] == "sync"])
+
+
+def check_old_tokens_return_only_new_messages(cluster: Cluster, recording: Any) -> None:
+    cluster.run("user", "create", "dave", "--home", "ca", "--handle", "dave-handle")
+    cluster.run("group", "add", "team", "--by", "bob", "--user", "dave")
+    cluster.settle()
+    cluster.run("send", "--from", "dave", "--group", "team", "new")
+    cluster.settle()
+    for command in recording["latest_tokens"]:
+        messages = cluster.json(*command)["messages"]
+        news = [(one["from"], one.get("event", one.get("text"))) for one in messages]
+        check(news == [("bob", "added"), ("dave", "new")], f"{command}: {messages}")
+
+
+def check_ids_are_not_reused(cluster: Cluster, recording: Any) -> None:
+    def ids(block: Any) -> set[int]:
+        return {int(block["first"]) + n * int(block["step"]) for n in range(block["count"])}
+
+    for region, old in recording["ids"].items():
+        # The command picks a shard at random, and each shard has its own counter.
+        for _ in range(4):
+            new = cluster.json("id", "allocate", 1000, "--region", region)
+            check(ids(old).isdisjoint(ids(new)), f"{region} allocated {old}, and now {new}")
+
+
+def check_old_rules_still_apply(cluster: Cluster) -> None:
+    cluster.run("user", "create", "alice", "--home", "ca", codes=[TAKEN])
+    for handle in ("robert", "released"):
+        cluster.run("name", "claim", handle, "--user", "dave", codes=[TAKEN])
+    cluster.run("send", "--from", "李雷", "--to", "bob", "blocked", codes=[REFUSED])
+    cluster.run("group", "join", "team", "--user", "bea", codes=[REFUSED])
+    check(cluster.json("device", "register", "bob", "--install", 13)["device"] == 3,
+          "an old installation keeps its device number")
+
+
+def check_old_rows_can_change(cluster: Cluster) -> None:
+    record = ("alice", "notes", "one")
+    version = cluster.json("record", "get", *record)["version"]
+    cluster.run("record", "put", *record, "new", "--if-version", version)
+    cluster.run("record", "put", *record, "stale", "--if-version", version, codes=[REFUSED])
+    check(cluster.json("record", "get", *record)["value"] == "new", "the record has changed")
+    check(cluster.json("recall", "--from", "bea", "--id", 1001)["changed"], "a recall succeeds")
+
+    for conflict in cluster.json("conflict", "list")["conflicts"]:
+        cluster.run("conflict", "resolve", conflict["id"], "--keep", "old")
+    check(cluster.json("record", "get", "anna", "notes", "one")["value"] == "written in sh",
+          "resolving an old conflict restores the failed region's value")
+    cluster.run("region", "failback", "sh")
+    cluster.settle()
+    check(cluster.json("user", "show", "anna")["home"] == "sh", "the failback returns anna to sh")
+
+
+def main() -> None:
+    env = fixture.clock_at(fixture.WRITTEN_AT + timedelta(minutes=30))
+    with scratch_directory() as root, Cluster(root / "data", env) as cluster:
+        recording = fixture.unpack(root)
+        cluster.relocate()
+        check_replica_logs_are_intact(cluster)
+        cluster.up()
+        cluster.settle()
+        check_reads_are_unchanged(cluster, recording["reads"])
+        check_a_changed_result_is_noticed(cluster)
+        check_retries_deliver_nothing(cluster, recording)
+        check_old_tokens_return_only_new_messages(cluster, recording)
+        check_ids_are_not_reused(cluster, recording)
+        check_old_rules_still_apply(cluster)
+        check_old_rows_can_change(cluster)
+    print(f"ok: {len(recording['reads'])} reads, {len(recording['sends'])} retries, new writes")
+
+
+if __name__ == "__main__":
+    main()
