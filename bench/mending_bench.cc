@@ -6,7 +6,6 @@
 // production: they share the replicas' logs, disks and threads.
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <condition_variable>
 #include <cstdio>
 #include <filesystem>
@@ -15,6 +14,7 @@
 
 #include "bench/bench_replica.h"
 #include "bench/message_traffic.h"
+#include "core/flags/flags.h"
 #include "core/io/clock.h"
 #include "quorum_queue/client/local_grant_store.h"
 #include "quorum_queue/client/queue_writer.h"
@@ -268,21 +268,21 @@ int main(int argc, char** argv) {
   using namespace homeport::bench;  // NOLINT
   if (argc == 4 && std::string_view(argv[1]) == "replica") return RunBenchReplica(argv[2], argv[3]);
   Options options;
-  CLI::App app("Measures appends while a replica that missed entries is mended");
+  homeport::flags::App app("Measures appends while a replica that missed entries is mended");
   app.add_option("--dir", options.dir, "new or empty directory for the replicas; removed")
       ->required();
   app.add_option("--size", options.entry_bytes, "bytes of an entry")->capture_default_str();
   app.add_option("--behind", options.behind, "entries that the replica misses")
       ->capture_default_str()
-      ->check(CLI::PositiveNumber);
+      ->check(homeport::flags::PositiveNumber());
   app.add_option("--inflight", options.in_flight, "entries in flight where the rate is measured")
       ->capture_default_str()
-      ->check(CLI::PositiveNumber);
+      ->check(homeport::flags::PositiveNumber());
   app.add_option("--seconds", options.seconds, "of each figure")->capture_default_str();
   app.add_flag("--busy", options.busy,
                "the mender is told that appends need the disks, as a region's daemon does from "
                "4 MiB under way");
-  CLI11_PARSE(app, argc, argv);
+  if (const auto exit_code = app.Parse(argc, argv)) return *exit_code;
   const homeport::core::Status status = MendingBench(options).Run();
   std::error_code ignored;
   std::filesystem::remove_all(options.dir, ignored);

@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 #include <stdlib.h>
 
-#include <CLI/CLI.hpp>
 #include <cstdio>
 #include <filesystem>
 
 #include "bench/bench_replica.h"
 #include "bench/queue_bench.h"
+#include "core/flags/flags.h"
 
 int main(int argc, char** argv) {
   using homeport::bench::QueueBenchOptions;
@@ -17,14 +17,14 @@ int main(int argc, char** argv) {
   }
   QueueBenchOptions options;
   bool keep = false;
-  CLI::App app("Commits entries to three replicas on this machine and measures");
+  homeport::flags::App app("Commits entries to three replicas on this machine and measures");
   app.add_option("--dir", options.dir, "new or empty directory for the replicas")->required();
   app.add_option("--size", options.entry_bytes, "bytes of an entry")->capture_default_str();
   app.add_option("--inflight", options.in_flight, "entries in flight")->capture_default_str();
   app.add_option("--seconds", options.seconds, "measured time")->capture_default_str();
   app.add_option("--warmup", options.warmup_seconds, "seconds before it")->capture_default_str();
   app.add_flag("--keep", keep, "leave the directory");
-  CLI11_PARSE(app, argc, argv);
+  if (const auto exit_code = app.Parse(argc, argv)) return *exit_code;
   options.replica_argv = {"/proc/self/exe", "replica"};
   const auto result = homeport::bench::RunQueueBench(options);
   if (!keep) {

@@ -6,7 +6,6 @@
 #include <signal.h>
 #include <sys/resource.h>
 #include <unistd.h>
-#include <CLI/CLI.hpp>
 
 #include <atomic>
 #include <cstring>
@@ -16,8 +15,8 @@
 
 #include "cli/common/output.h"
 #include "cli/coordinator.h"
-#include "cli/local/supervisor.h"
 #include "core/config/config.h"
+#include "core/flags/flags.h"
 #include "core/io/files.h"
 #include "core/io/log.h"
 #include "core/net/socket.h"
@@ -171,7 +170,8 @@ core::Health ReplicaHost::Ready() const {
     case quorum_queue::ReplicaPhase::kServing:
       return {};
     case quorum_queue::ReplicaPhase::kRecovering:
-      return {false, std::string(kRecoveringWord) + ": restored from the two others of its group"};
+      return {false,
+              std::string(core::kRecoveringWord) + ": restored from the two others of its group"};
     case quorum_queue::ReplicaPhase::kAmnesiac:
       return {false, "its directory was put back from an old copy, and is given up"};
     case quorum_queue::ReplicaPhase::kWaiting:
@@ -332,7 +332,7 @@ Status Serve(const DaemonOptions& options) {
 
 int Run(int argc, char** argv) {
   DaemonOptions options;
-  CLI::App app("homeportd: runs one region of a cluster, one replica of it, or a gateway more.");
+  flags::App app("homeportd: runs one region of a cluster, one replica of it, or a gateway more.");
   app.set_version_flag("--version", fmt::format("homeportd {}", core::kVersion));
   app.add_option("--config", options.config, "The cluster's configuration")
       ->envname("HOMEPORT_CONFIG")
@@ -342,7 +342,7 @@ int Run(int argc, char** argv) {
   app.add_option("--role", options.role,
                  "all (region and its replicas), region, replica, gateway: only its doors, or "
                  "coordinator: the cluster's own coordination store, of no region")
-      ->check(CLI::IsMember({"all", "region", "replica", "gateway", "coordinator"}));
+      ->check(flags::IsMember({"all", "region", "replica", "gateway", "coordinator"}));
   app.add_option("--gateway", options.gateway,
                  "Where clients connect by ZeroMQ, for --role gateway")
       ->type_name("ENDPOINT");
@@ -358,20 +358,16 @@ int Run(int argc, char** argv) {
   app.add_flag("--alone", options.alone,
                "The replica serves writers that are no region: it waits for no daemon to know its "
                "directory, and nobody notices when that is put back from an old copy");
-  CLI::Option* replace = app.add_option(
+  flags::Option* replace = app.add_option(
       "--replace", options.give_up,
       "The replica's disk is lost: start on an empty directory, and be restored from the other "
       "two. "
       "With the id of the disk that its directory has, that directory is moved away first");
   replace->expected(0, 1)->type_name("DISK");
   app.add_option("--log-level", options.log_level, "debug, info, warn or error")
-      ->check(CLI::IsMember({"debug", "info", "warn", "error"}));
+      ->check(flags::IsMember({"debug", "info", "warn", "error"}));
   app.add_option("--log-file", options.log_file, "Instead of stderr")->type_name("FILE");
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : 2;
-  }
+  if (const auto exit_code = app.Parse(argc, argv)) return *exit_code;
   options.replace = replace->count() > 0;
   const Status status = Serve(options);
   if (status.ok()) {

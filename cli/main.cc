@@ -13,7 +13,7 @@ namespace homeport::cli {
 namespace {
 
 void AddGlobals(CommandLine& line) {
-  CLI::App& app = line.app;
+  flags::App& app = line.app;
   Globals& globals = line.globals;
   app.description("Homeport: one messaging backend in several regions at once.");
   app.require_subcommand(1);
@@ -23,14 +23,13 @@ void AddGlobals(CommandLine& line) {
   app.add_option("--config", globals.config, "The cluster's configuration (or HOMEPORT_CONFIG)")
       ->type_name("FILE");
   app.add_option("--via", globals.via, "Region to connect to first")->type_name("REGION");
-  const std::map<std::string, Format> formats = {{"table", Format::kTable},
-                                                 {"json", Format::kJson}};
-  app.add_option("--output", globals.format, "table or json")
-      ->transform(CLI::CheckedTransformer(formats))
-      ->type_name("FORMAT");
+  const std::map<std::string, int> formats = {{"table", static_cast<int>(Format::kTable)},
+                                              {"json", static_cast<int>(Format::kJson)}};
+  const auto set_format = [&globals](int format) { globals.format = static_cast<Format>(format); };
+  app.add_choice("--output", formats, set_format, "table or json")->type_name("FORMAT");
   app.add_option("--timeout", globals.timeout_s, "Of one call, retries included")
       ->type_name("SECONDS")
-      ->check(CLI::PositiveNumber);
+      ->check(flags::PositiveNumber());
   app.add_flag("--verbose", globals.verbose, "Tell of redirects between regions");
   app.footer("Options of every command: homeport --help");  // commands inherit it
 }
@@ -50,11 +49,7 @@ int Run(int argc, char** argv) {
       "First steps: homeport up --data ./cluster; then, in another terminal,\n"
       "  homeport --data ./cluster user create alice --home sh\n"
       "Everything else: docs/cli.md, docs/operations.md.");
-  try {
-    line.app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return line.app.exit(error) == 0 ? kExitOk : kExitUsage;
-  }
+  if (const auto exit_code = line.app.Parse(argc, argv)) return *exit_code;
   return line.action();
 }
 

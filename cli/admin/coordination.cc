@@ -140,7 +140,8 @@ int List(const Globals& globals, const std::string& prefix) {
 
 void AddCoordination(CommandLine& line) {
   const Globals& globals = line.globals;
-  CLI::App* noun = line.AddNoun("coordination", "What all regions must agree on, and where it is");
+  flags::App* noun =
+      line.AddNoun("coordination", "What all regions must agree on, and where it is");
   line.Add(noun, "status", "Whether the store answers, its members, and how much it has",
            [&globals] { return ShowStatus(globals); });
   const auto prefix = std::make_shared<std::string>();

@@ -8,6 +8,7 @@
 #include "cli/common/region_orders.h"
 #include "cli/common/verbs.h"
 #include "cli/common/who_moves.h"
+#include "core/messaging/model/operations.h"
 #include "router/directory/region_states.h"
 
 namespace homeport::cli {
@@ -144,8 +145,8 @@ void AddHistory(CommandLine& line) {
   const auto act = [&globals, number] {
     return number->has_value() ? Show(globals, **number) : List(globals);
   };
-  CLI::App* noun = line.Add(&line.app, "history", "What operators did, and what came of it", act);
-  CLI::App* show = line.Add(noun, "show", "One record of it", act);
+  flags::App* noun = line.Add(&line.app, "history", "What operators did, and what came of it", act);
+  flags::App* show = line.Add(noun, "show", "One record of it", act);
   show->add_option("number", *number)->required();
 }
 

@@ -14,6 +14,7 @@
 #include "cli/migrate/homecoming.h"
 #include "cli/migrate/moving.h"
 #include "core/io/clock.h"
+#include "core/messaging/model/operations.h"
 
 namespace homeport::cli {
 namespace {
@@ -346,14 +347,14 @@ int Switch(const Globals& globals, const Options& options, const char* verb, Reg
 void AddRegion(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  CLI::App* noun = line.AddNoun("region", "Orders of whole regions");
+  flags::App* noun = line.AddNoun("region", "Orders of whole regions");
   const auto add = [&](const char* verb, const char* help, std::function<int()> act) {
-    CLI::App* app = line.Add(noun, verb, help, std::move(act));
+    flags::App* app = line.Add(noun, verb, help, std::move(act));
     app->add_option("region", options->region)->required()->type_name("REGION");
     return app;
   };
-  CLI::App* drain = add("drain", "Move all its users and groups away, and take no new ones",
-                        [&globals, options] { return Drain(globals, *options); });
+  flags::App* drain = add("drain", "Move all its users and groups away, and take no new ones",
+                          [&globals, options] { return Drain(globals, *options); });
   drain->add_option("--to", options->to, "Their new homes, with commas between")
       ->required()
       ->type_name("REGIONS");

@@ -244,7 +244,7 @@ int VerifyCluster(const Globals& globals, int wait_s) {
 
 void AddVerify(CommandLine& line) {
   const auto wait_s = std::make_shared<int>(300);
-  CLI::App* verify =
+  flags::App* verify =
       line.Add(&line.app, "verify", "Compare what the regions hold",
                [&globals = line.globals, wait_s] { return VerifyCluster(globals, *wait_s); });
   verify->add_option("--wait", *wait_s, "For all to be replayed")

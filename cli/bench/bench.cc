@@ -360,29 +360,29 @@ int BenchMigrations(const Globals& globals, const MigrationsOptions& options) {
   return kExitOk;
 }
 
-void AddMigrationsBench(CommandLine& line, CLI::App* noun) {
+void AddMigrationsBench(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<MigrationsOptions>();
-  CLI::App* moves = line.Add(
+  flags::App* moves = line.Add(
       noun, "migrations", "Users from one region to another, and the pause of one's writes",
       [&globals = line.globals, options] { return BenchMigrations(globals, *options); });
   moves->add_option("--users", options->users, "Moved as fast as it goes")
       ->capture_default_str()
-      ->check(CLI::PositiveNumber);
+      ->check(flags::PositiveNumber());
   moves->add_option("--inflight", options->in_flight, "Moves in flight")
       ->capture_default_str()
-      ->check(CLI::PositiveNumber);
+      ->check(flags::PositiveNumber());
   moves->add_option("--watched", options->watched, "Moved one by one, writing")
       ->capture_default_str()
-      ->check(CLI::PositiveNumber);
+      ->check(flags::PositiveNumber());
   moves->add_flag("--wan", options->wan,
                   "With a WAN box between the regions, 15 ms each way, of a temporary cluster");
   moves->add_option("--from", options->from)->type_name("REGION");
   moves->add_option("--to", options->to)->type_name("REGION");
 }
 
-void AddQueueBench(CommandLine& line, CLI::App* noun) {
+void AddQueueBench(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<QueueOptions>();
-  CLI::App* queue =
+  flags::App* queue =
       line.Add(noun, "queue", "Entries committed to three replica processes",
                [&globals = line.globals, options] { return BenchQueue(globals, *options); });
   queue->add_option("--size", options->size, "Bytes of an entry")->capture_default_str();
@@ -392,7 +392,7 @@ void AddQueueBench(CommandLine& line, CLI::App* noun) {
   queue->add_option("--readers", options->readers, "Readers that follow the stream meanwhile")
       ->capture_default_str();
   queue->add_option("--kill", options->kill, "What is killed half way through")
-      ->check(CLI::IsMember({"replica", "writer"}));
+      ->check(flags::IsMember({"replica", "writer"}));
   queue->add_option("--entries", options->entries, "Stop once so many are committed");
   queue->add_flag("--keep-all", options->keep_all, "Trim nothing: what a long log costs");
   queue->add_flag("--limits", options->limits,
@@ -401,21 +401,21 @@ void AddQueueBench(CommandLine& line, CLI::App* noun) {
       ->type_name("DIR");
 }
 
-void AddMessagesBench(CommandLine& line, CLI::App* noun) {
+void AddMessagesBench(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<MessagesOptions>();
-  CLI::App* messages =
+  flags::App* messages =
       line.Add(noun, "messages", "User to user, in a region and across two",
                [&globals = line.globals, options] { return BenchMessages(globals, *options); });
   messages->add_option("--size", options->size, "Bytes of a body")->capture_default_str();
   messages->add_option("--inflight", options->in_flight, "Messages in flight")
       ->capture_default_str()
-      ->check(CLI::PositiveNumber);
+      ->check(flags::PositiveNumber());
   messages->add_option("--senders", options->senders)
       ->capture_default_str()
-      ->check(CLI::PositiveNumber);
+      ->check(flags::PositiveNumber());
   messages->add_option("--receivers", options->receivers)
       ->capture_default_str()
-      ->check(CLI::PositiveNumber);
+      ->check(flags::PositiveNumber());
   messages->add_option("--seconds", options->seconds, "Measured")->capture_default_str();
   messages->add_option("--rate", options->rate,
                        "Messages/s; default: as fast as they are answered");
@@ -434,36 +434,36 @@ void AddMessagesBench(CommandLine& line, CLI::App* noun) {
   messages->add_option("--to", options->to, "Home of the receivers")->type_name("REGION");
 }
 
-void AddSyncBench(CommandLine& line, CLI::App* noun) {
+void AddSyncBench(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<SyncOptions>();
-  CLI::App* sync =
+  flags::App* sync =
       line.Add(noun, "sync", "All that waits for a client that has nothing",
                [&globals = line.globals, options] { return BenchSync(globals, *options); });
   sync->add_option("--messages", options->messages, "That wait, over all readers")
       ->capture_default_str()
-      ->check(CLI::PositiveNumber);
+      ->check(flags::PositiveNumber());
   sync->add_option("--readers", options->readers, "Users that sync at the same time")
       ->capture_default_str()
-      ->check(CLI::PositiveNumber);
+      ->check(flags::PositiveNumber());
   sync->add_option("--size", options->size, "Bytes of a body")->capture_default_str();
   sync->add_option("--region", options->region)->type_name("REGION");
 }
 
 // What `bench queue` starts three of.
-void AddBenchReplica(CommandLine& line, CLI::App* noun) {
+void AddBenchReplica(CommandLine& line, flags::App* noun) {
   const auto dir = std::make_shared<std::string>();
   const auto endpoint = std::make_shared<std::string>();
-  CLI::App* replica = line.Add(noun, "replica", "",
-                               [dir, endpoint] { return bench::RunBenchReplica(*dir, *endpoint); });
+  flags::App* replica = line.Add(
+      noun, "replica", "", [dir, endpoint] { return bench::RunBenchReplica(*dir, *endpoint); });
   replica->group("");  // not shown
   replica->add_option("dir", *dir)->required();
   replica->add_option("endpoint", *endpoint)->required();
 }
 
 // What `bench queue --limits` starts three of.
-void AddBenchEcho(CommandLine& line, CLI::App* noun) {
+void AddBenchEcho(CommandLine& line, flags::App* noun) {
   const auto endpoint = std::make_shared<std::string>();
-  CLI::App* echo =
+  flags::App* echo =
       line.Add(noun, "echo", "", [endpoint] { return bench::RunEchoServer(*endpoint); });
   echo->group("");  // not shown
   echo->add_option("endpoint", *endpoint)->required();
@@ -472,7 +472,7 @@ void AddBenchEcho(CommandLine& line, CLI::App* noun) {
 }  // namespace
 
 void AddBench(CommandLine& line) {
-  CLI::App* noun = line.AddNoun("bench", "Measure; bench/README.md");
+  flags::App* noun = line.AddNoun("bench", "Measure; bench/README.md");
   AddQueueBench(line, noun);
   AddMessagesBench(line, noun);
   AddSyncBench(line, noun);

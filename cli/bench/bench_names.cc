@@ -88,17 +88,17 @@ int BenchIds(const Globals& globals, const IdsOptions& options) {
 
 }  // namespace
 
-void AddNamesBench(CommandLine& line, CLI::App* noun) {
+void AddNamesBench(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<NamesOptions>();
-  CLI::App* names =
+  flags::App* names =
       line.Add(noun, "names", "Claims of unique names",
                [&globals = line.globals, options] { return BenchNames(globals, *options); });
   names->add_option("--users", options->users, "Each claims as many as one may have")
       ->capture_default_str()
-      ->check(CLI::PositiveNumber);
+      ->check(flags::PositiveNumber());
   names->add_option("--inflight", options->in_flight, "Claims in flight")
       ->capture_default_str()
-      ->check(CLI::PositiveNumber);
+      ->check(flags::PositiveNumber());
   names->add_option("--region", options->region, "Home of the users")->type_name("REGION");
   names->add_flag("--wan", options->wan,
                   "With a WAN box between the regions, 15 ms each way, of a temporary cluster");
@@ -106,12 +106,12 @@ void AddNamesBench(CommandLine& line, CLI::App* noun) {
       ->type_name("REGION");
 }
 
-void AddIdsBench(CommandLine& line, CLI::App* noun) {
+void AddIdsBench(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<IdsOptions>();
-  CLI::App* ids =
+  flags::App* ids =
       line.Add(noun, "ids", "Ids in blocks, and out of a block",
                [&globals = line.globals, options] { return BenchIds(globals, *options); });
-  ids->add_option("--block", options->block)->capture_default_str()->check(CLI::PositiveNumber);
+  ids->add_option("--block", options->block)->capture_default_str()->check(flags::PositiveNumber());
   ids->add_option("--seconds", options->seconds, "Measured")->capture_default_str();
   ids->add_option("--region", options->region)->type_name("REGION");
 }

@@ -2,24 +2,24 @@
 // done.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <functional>
 #include <string>
 
 #include "cli/common/cluster.h"
+#include "core/flags/flags.h"
 
 namespace homeport::cli {
 
 struct CommandLine {
-  CLI::App app;
+  flags::App app;
   Globals globals;
   std::function<int()> action;  // of the named command; answers the exit code
 
   // A command of one `parent`, with `action` called after the whole line is read.
-  CLI::App* Add(CLI::App* parent, const std::string& name, const std::string& help,
-                std::function<int()> act);
+  flags::App* Add(flags::App* parent, const std::string& name, const std::string& help,
+                  std::function<int()> act);
   // A noun that needs a verb after it.
-  CLI::App* AddNoun(const std::string& name, const std::string& help);
+  flags::App* AddNoun(const std::string& name, const std::string& help);
 };
 
 inline constexpr int kExitOk = 0;
@@ -29,18 +29,18 @@ inline constexpr int kExitUsage = 2;   // the command line
 void AddUp(CommandLine& line);  // init, up, down
 void AddStatus(CommandLine& line);
 void AddUser(CommandLine& line);
-void AddMigrate(CommandLine& line, CLI::App* noun);
+void AddMigrate(CommandLine& line, flags::App* noun);
 void AddContact(CommandLine& line);
 void AddDevice(CommandLine& line);
 void AddGroup(CommandLine& line);
 void AddSend(CommandLine& line);  // and recall
 void AddSync(CommandLine& line);  // and read
 void AddRegion(CommandLine& line);
-void AddRegionAdd(CommandLine& line, CLI::App* region);
-void AddRegionMake(CommandLine& line, CLI::App* region);
-void AddRegionKill(CommandLine& line, CLI::App* region);  // and start
-void AddFailover(CommandLine& line, CLI::App* region);
-void AddRejoin(CommandLine& line, CLI::App* region);  // and failback
+void AddRegionAdd(CommandLine& line, flags::App* region);
+void AddRegionMake(CommandLine& line, flags::App* region);
+void AddRegionKill(CommandLine& line, flags::App* region);  // and start
+void AddFailover(CommandLine& line, flags::App* region);
+void AddRejoin(CommandLine& line, flags::App* region);  // and failback
 void AddConflict(CommandLine& line);
 void AddHistory(CommandLine& line);
 void AddRecord(CommandLine& line);
@@ -51,10 +51,10 @@ void AddImport(CommandLine& line);
 void AddVerify(CommandLine& line);
 void AddCoordination(CommandLine& line);  // status, list
 void AddQueue(CommandLine& line);
-void AddQueueVerify(CommandLine& line, CLI::App* noun);
+void AddQueueVerify(CommandLine& line, flags::App* noun);
 void AddBench(CommandLine& line);
-void AddNamesBench(CommandLine& line, CLI::App* noun);
-void AddIdsBench(CommandLine& line, CLI::App* noun);
+void AddNamesBench(CommandLine& line, flags::App* noun);
+void AddIdsBench(CommandLine& line, flags::App* noun);
 void AddDemo(CommandLine& line);
 
 }  // namespace homeport::cli

@@ -12,10 +12,11 @@
 #include "cli/common/verbs.h"
 #include "cli/common/who_moves.h"
 #include "core/messaging/failover/conflicts.h"
-#include "core/messaging/model/contact.h"
 #include "core/messaging/model/keys.h"
+#include "core/messaging/model/operations.h"
 #include "core/messaging/model/user_rows.h"
 #include "core/messaging/query/records.h"
+#include "core/messaging/values/contact.h"
 
 namespace homeport::cli {
 namespace {
@@ -333,19 +334,19 @@ int Resolve(const Globals& globals, const Options& options) {
 void AddConflict(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  CLI::App* noun =
+  flags::App* noun =
       line.AddNoun("conflict", "What a dead region had changed, and somebody else since");
   line.Add(noun, "list", "All that nobody decided yet", [&globals] { return List(globals); });
-  CLI::App* show = line.Add(noun, "show", "Both values of one",
-                            [&globals, options] { return Show(globals, *options); });
-  CLI::App* resolve = line.Add(noun, "resolve", "Decide which one is kept",
-                               [&globals, options] { return Resolve(globals, *options); });
-  for (CLI::App* verb : {show, resolve}) {
+  flags::App* show = line.Add(noun, "show", "Both values of one",
+                              [&globals, options] { return Show(globals, *options); });
+  flags::App* resolve = line.Add(noun, "resolve", "Decide which one is kept",
+                                 [&globals, options] { return Resolve(globals, *options); });
+  for (flags::App* verb : {show, resolve}) {
     verb->add_option("id", options->id, "As `conflict list` shows it")->required();
   }
   resolve->add_option("--keep", options->keep, "new: as it stands; old: what the dead region had")
       ->required()
-      ->check(CLI::IsMember({"new", "old"}));
+      ->check(flags::IsMember({"new", "old"}));
 }
 
 }  // namespace homeport::cli

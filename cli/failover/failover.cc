@@ -419,27 +419,27 @@ int Abort(const Globals& globals) {
 
 }  // namespace
 
-void AddFailover(CommandLine& line, CLI::App* region) {
+void AddFailover(CommandLine& line, flags::App* region) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  CLI::App* noun = region->add_subcommand("failover", "Another region goes on for a dead one");
+  flags::App* noun = region->add_subcommand("failover", "Another region goes on for a dead one");
   noun->require_subcommand(1);
   noun->fallthrough();
-  const auto add_sides = [&](CLI::App* verb) {
+  const auto add_sides = [&](flags::App* verb) {
     verb->add_option("region", options->dead, "That is dead")->required()->type_name("REGION");
     verb->add_option("--to", options->heir, "Who goes on for it")->required()->type_name("REGION");
     verb->add_option("--also-dead", options->also_dead, "Others that cannot take part")
         ->type_name("REGIONS");
   };
-  const auto add_wait = [&](CLI::App* verb) {
+  const auto add_wait = [&](flags::App* verb) {
     verb->add_option("--wait", options->wait_s, "For the regions that live")
         ->type_name("SECONDS")
         ->capture_default_str();
   };
   add_sides(line.Add(noun, "plan", "What would be missing; changes nothing",
                      [&globals, options] { return Plan(globals, *options); }));
-  CLI::App* apply = line.Add(noun, "apply", "Take it over, for good",
-                             [&globals, options] { return Apply(globals, *options); });
+  flags::App* apply = line.Add(noun, "apply", "Take it over, for good",
+                               [&globals, options] { return Apply(globals, *options); });
   add_sides(apply);
   add_wait(apply);
   apply->add_option("--confirm", options->confirm, "The dead region's name")->type_name("REGION");
@@ -449,8 +449,8 @@ void AddFailover(CommandLine& line, CLI::App* region) {
         return text.starts_with('-') ? "expected a number from 0 on, found " + text : "";
       })
       ->capture_default_str();
-  CLI::App* verify = line.Add(noun, "verify", "Whether all is well after it",
-                              [&globals, options] { return VerifyTaken(globals, *options); });
+  flags::App* verify = line.Add(noun, "verify", "Whether all is well after it",
+                                [&globals, options] { return VerifyTaken(globals, *options); });
   verify->add_option("region", options->dead, "That was taken over")
       ->required()
       ->type_name("REGION");

@@ -437,14 +437,14 @@ int Failback(const Globals& globals, const Options& options) {
 
 }  // namespace
 
-void AddRejoin(CommandLine& line, CLI::App* region) {
+void AddRejoin(CommandLine& line, flags::App* region) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  CLI::App* rejoin = line.Add(region, "rejoin", "A region that was taken over begins a new life",
-                              [&globals, options] { return Rejoin(globals, *options); });
-  CLI::App* failback = line.Add(region, "failback", "Its users, and all else it had, go home",
-                                [&globals, options] { return Failback(globals, *options); });
-  for (CLI::App* verb : {rejoin, failback}) {
+  flags::App* rejoin = line.Add(region, "rejoin", "A region that was taken over begins a new life",
+                                [&globals, options] { return Rejoin(globals, *options); });
+  flags::App* failback = line.Add(region, "failback", "Its users, and all else it had, go home",
+                                  [&globals, options] { return Failback(globals, *options); });
+  for (flags::App* verb : {rejoin, failback}) {
     verb->add_option("region", options->region, "Its name")->required()->type_name("REGION");
   }
   rejoin

@@ -195,11 +195,11 @@ int Make(const Globals& globals, const Options& options) {
 
 }  // namespace
 
-void AddRegionMake(CommandLine& line, CLI::App* region) {
+void AddRegionMake(CommandLine& line, flags::App* region) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  CLI::App* make = line.Add(region, "make", "Make the directories of a new region on its machine",
-                            [&globals, options] { return Make(globals, *options); });
+  flags::App* make = line.Add(region, "make", "Make the directories of a new region on its machine",
+                              [&globals, options] { return Make(globals, *options); });
   make->add_option("region", options->region, "As cluster.toml names it")
       ->required()
       ->type_name("NAME");
@@ -208,11 +208,11 @@ void AddRegionMake(CommandLine& line, CLI::App* region) {
       ->type_name("REGION");
 }
 
-void AddRegionAdd(CommandLine& line, CLI::App* region) {
+void AddRegionAdd(CommandLine& line, flags::App* region) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  CLI::App* add = line.Add(region, "add", "Add a region to a running cluster of this machine",
-                           [&globals, options] { return Add(globals, *options); });
+  flags::App* add = line.Add(region, "add", "Add a region to a running cluster of this machine",
+                             [&globals, options] { return Add(globals, *options); });
   add->add_option("region", options->region, "Its name")->required()->type_name("NAME");
   add->add_option("--from", options->from,
                   "The region whose snapshot it begins with; without it the first that is ready")

@@ -81,7 +81,7 @@ int SetRegion(const Globals& globals, const std::string& region, bool killed) {
 
 }  // namespace
 
-void AddRegionKill(CommandLine& line, CLI::App* noun) {
+void AddRegionKill(CommandLine& line, flags::App* noun) {
   const auto region = std::make_shared<std::string>();
   const auto add = [&](const char* verb, const char* help, bool killed) {
     line.Add(noun, verb, help,

@@ -40,7 +40,7 @@ Result<MakeClusterOptions> MakeOptions(const Globals& globals, const Options& op
   return make;
 }
 
-void AddMakeOptions(CLI::App* command, const std::shared_ptr<Options>& options) {
+void AddMakeOptions(flags::App* command, const std::shared_ptr<Options>& options) {
   command->add_option("--regions", options->regions, "Of a new cluster")
       ->type_name("NAMES")
       ->capture_default_str();
@@ -160,8 +160,8 @@ void AddUp(CommandLine& line) {
   AddMakeOptions(line.Add(&line.app, "init", "Make a new cluster's directory",
                           [&globals, options] { return Init(globals, *options); }),
                  options);
-  CLI::App* up = line.Add(&line.app, "up", "Start a cluster on this machine, made if it is new",
-                          [&globals, options] { return Up(globals, *options); });
+  flags::App* up = line.Add(&line.app, "up", "Start a cluster on this machine, made if it is new",
+                            [&globals, options] { return Up(globals, *options); });
   AddMakeOptions(up, options);
   up->add_flag("--processes", options->processes, "Every replica a process of its own");
   up->add_flag("--detach", options->detach, "Return when all is ready");

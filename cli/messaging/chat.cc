@@ -15,8 +15,8 @@
 #include "cli/common/journal.h"
 #include "cli/common/messages.h"
 #include "cli/common/verbs.h"
-#include "core/messaging/model/commands.h"
-#include "core/messaging/query/reading_order.h"
+#include "core/messaging/values/commands.h"
+#include "core/messaging/values/reading_order.h"
 #include "router/client/session.h"
 
 namespace homeport::cli {
@@ -217,7 +217,7 @@ int RunChat(const Globals& globals, const Options& options) {
 
 void AddChat(CommandLine& line) {
   const auto options = std::make_shared<Options>();
-  CLI::App* chat =
+  flags::App* chat =
       line.Add(&line.app, "chat", "Send lines as a user, and see what arrives",
                [&globals = line.globals, options] { return RunChat(globals, *options); });
   chat->add_option("user", options->user)->required();

@@ -76,9 +76,9 @@ Json ToJson(const router::ContactView& contact) {
 void AddContact(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  CLI::App* noun = line.AddNoun("contact", "Contacts of a user");
+  flags::App* noun = line.AddNoun("contact", "Contacts of a user");
   const auto add = [&](const std::string& verb, const char* help, MakeChange make) {
-    CLI::App* change = line.Add(noun, verb, help, [&globals, options, verb, make] {
+    flags::App* change = line.Add(noun, verb, help, [&globals, options, verb, make] {
       return Change(globals, *options, verb, make);
     });
     change->add_option("user", options->user)->required();
@@ -108,8 +108,8 @@ void AddContact(CommandLine& line) {
       })
       ->add_option("text", options->words)
       ->required();
-  CLI::App* list = line.Add(noun, "list", "A user's contacts",
-                            [&globals, options] { return List(globals, *options); });
+  flags::App* list = line.Add(noun, "list", "A user's contacts",
+                              [&globals, options] { return List(globals, *options); });
   list->add_option("user", options->user)->required();
 }
 

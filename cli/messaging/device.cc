@@ -66,19 +66,19 @@ int Remove(const Globals& globals, const Options& options) {
 void AddDevice(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  CLI::App* noun = line.AddNoun("device", "Devices of a user");
-  CLI::App* add = line.Add(noun, "register", "A number for a device; the same install, the same",
-                           [&globals, options] { return Register(globals, *options); });
+  flags::App* noun = line.AddNoun("device", "Devices of a user");
+  flags::App* add = line.Add(noun, "register", "A number for a device; the same install, the same",
+                             [&globals, options] { return Register(globals, *options); });
   add->add_option("user", options->user)->required();
   add->add_option("--install", options->install, "A random number that the device keeps")
       ->required()
       ->type_name("NUMBER");
   add->add_option("--name", options->name, "What people call it");
-  CLI::App* list = line.Add(noun, "list", "A user's devices and when they were seen",
-                            [&globals, options] { return List(globals, *options); });
+  flags::App* list = line.Add(noun, "list", "A user's devices and when they were seen",
+                              [&globals, options] { return List(globals, *options); });
   list->add_option("user", options->user)->required();
-  CLI::App* remove = line.Add(noun, "remove", "Forget a lost device: it holds nothing any more",
-                              [&globals, options] { return Remove(globals, *options); });
+  flags::App* remove = line.Add(noun, "remove", "Forget a lost device: it holds nothing any more",
+                                [&globals, options] { return Remove(globals, *options); });
   remove->add_option("user", options->user)->required();
   remove->add_option("number", options->number)->required();
 }

@@ -86,16 +86,16 @@ int Manage(const Globals& globals, const Options& options, const std::string& ve
   return PrintChanged(what, changed, globals.format, "done", "it was so already");
 }
 
-void AddManagement(CommandLine& line, CLI::App* noun, const std::shared_ptr<Options>& options) {
+void AddManagement(CommandLine& line, flags::App* noun, const std::shared_ptr<Options>& options) {
   const auto add = [&](const std::string& verb, const char* help, MakeChange make) {
-    CLI::App* change = line.Add(noun, verb, help, [&globals = line.globals, options, verb, make] {
+    flags::App* change = line.Add(noun, verb, help, [&globals = line.globals, options, verb, make] {
       return Manage(globals, *options, verb, make);
     });
     change->add_option("name", options->group)->required();
     change->add_option("--by", options->owner, "Its owner")->required()->type_name("USER");
     return change;
   };
-  const auto with_user = [&](CLI::App* change) {
+  const auto with_user = [&](flags::App* change) {
     change->add_option("--user", options->user)->required()->type_name("USER");
   };
   using core::ChangeCommand;
@@ -183,9 +183,9 @@ int List(const Globals& globals) {
 void AddGroup(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  CLI::App* noun = line.AddNoun("group", "Groups");
-  CLI::App* create = line.Add(noun, "create", "Create a group at its home region",
-                              [&globals, options] { return Create(globals, *options); });
+  flags::App* noun = line.AddNoun("group", "Groups");
+  flags::App* create = line.Add(noun, "create", "Create a group at its home region",
+                                [&globals, options] { return Create(globals, *options); });
   create->add_option("name", options->group)->required();
   create->add_option("--home", options->home, "Region that masters the group")
       ->required()
@@ -197,14 +197,14 @@ void AddGroup(CommandLine& line) {
       ->type_name("NAME");
   AddManagement(line, noun, options);
   for (const bool join : {true, false}) {
-    CLI::App* change =
+    flags::App* change =
         line.Add(noun, join ? "join" : "leave", join ? "Make a user a member" : "End a membership",
                  [&globals, options, join] { return JoinOrLeave(globals, *options, join); });
     change->add_option("name", options->group)->required();
     change->add_option("--user", options->user)->required()->type_name("USER");
   }
-  CLI::App* show = line.Add(noun, "show", "A group and its members",
-                            [&globals, options] { return Show(globals, *options); });
+  flags::App* show = line.Add(noun, "show", "A group and its members",
+                              [&globals, options] { return Show(globals, *options); });
   show->add_option("name", options->group)->required();
   line.Add(noun, "list", "All groups", [&globals] { return List(globals); });
 }

@@ -98,16 +98,16 @@ int Decode(const Globals& globals, const Options& options) {
 void AddId(CommandLine& line) {
   const auto options = std::make_shared<Options>();
   const Globals& globals = line.globals;
-  CLI::App* noun = line.AddNoun("id", "Ids that are unique in the whole cluster");
-  CLI::App* allocate = line.Add(noun, "allocate", "Take fresh ids",
-                                [&globals, options] { return Allocate(globals, *options); });
-  allocate->add_option("count", options->count, "How many")->check(CLI::Range(1u, core::kIdsMax));
+  flags::App* noun = line.AddNoun("id", "Ids that are unique in the whole cluster");
+  flags::App* allocate = line.Add(noun, "allocate", "Take fresh ids",
+                                  [&globals, options] { return Allocate(globals, *options); });
+  allocate->add_option("count", options->count, "How many")->check(flags::Range(1u, core::kIdsMax));
   allocate->add_option("--region", options->region, "Of which region; else the nearest")
       ->type_name("REGION");
   line.Add(noun, "status", "How many of its ids each region has used up",
            [&globals] { return ShowStatus(globals); });
-  CLI::App* decode = line.Add(noun, "decode", "Where an id was born",
-                              [&globals, options] { return Decode(globals, *options); });
+  flags::App* decode = line.Add(noun, "decode", "Where an id was born",
+                                [&globals, options] { return Decode(globals, *options); });
   decode->add_option("id", options->id)->required();
 }
 

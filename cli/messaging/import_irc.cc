@@ -275,8 +275,8 @@ int ImportIrc(const Globals& globals, const Options& options) {
 
 void AddImport(CommandLine& line) {
   const auto options = std::make_shared<Options>();
-  CLI::App* noun = line.AddNoun("import", "Play recorded chat into a cluster");
-  CLI::App* irc =
+  flags::App* noun = line.AddNoun("import", "Play recorded chat into a cluster");
+  flags::App* irc =
       line.Add(noun, "irc", "IRC logs, through the same path as any client",
                [&globals = line.globals, options] { return ImportIrc(globals, *options); });
   irc->add_option("files", options->files, "Logs, in order")->required()->type_name("FILE");

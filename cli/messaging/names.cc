@@ -241,7 +241,7 @@ int MovePartition(const Globals& globals, const Options& options) {
 
 void AddName(CommandLine& line) {
   const auto options = std::make_shared<Options>();
-  CLI::App* noun = line.AddNoun("name", "Names that are unique in the whole cluster");
+  flags::App* noun = line.AddNoun("name", "Names that are unique in the whole cluster");
   const auto add = [&](const char* verb, const char* help,
                        int (*act)(const Globals&, const Options&)) {
     return line.Add(noun, verb, help,
@@ -249,18 +249,18 @@ void AddName(CommandLine& line) {
   };
   const auto add_owned = [&](const char* verb, const char* help,
                              int (*act)(const Globals&, const Options&)) {
-    CLI::App* app = add(verb, help, act);
+    flags::App* app = add(verb, help, act);
     app->add_option("--user,--owner", options->user, "Whose it is, or is to be")->type_name("USER");
     app->add_option("--group", options->group, "The same, of a group")->type_name("GROUP");
     return app;
   };
-  CLI::App* claim = add_owned("claim", "Claim a name", Claim);
-  CLI::App* release = add_owned("release", "Give a name up", Release);
-  CLI::App* rename = add_owned("rename", "Claim a name and give another one up", Rename);
-  CLI::App* transfer = add_owned("transfer", "Give a name to another user", Transfer);
+  flags::App* claim = add_owned("claim", "Claim a name", Claim);
+  flags::App* release = add_owned("release", "Give a name up", Release);
+  flags::App* rename = add_owned("rename", "Claim a name and give another one up", Rename);
+  flags::App* transfer = add_owned("transfer", "Give a name to another user", Transfer);
   add_owned("list", "All names of a user or group", List);
-  CLI::App* show = add("show", "Whose a name is", Show);
-  for (CLI::App* app : {claim, release, rename, transfer, show}) {
+  flags::App* show = add("show", "Whose a name is", Show);
+  for (flags::App* app : {claim, release, rename, transfer, show}) {
     app->add_option("name", options->name)->required();
   }
   rename->add_option("new_name", options->new_name)->required();
@@ -270,12 +270,12 @@ void AddName(CommandLine& line) {
   line.Add(noun, "lost", "Names that somebody else had first, by a takeover",
            [&globals = line.globals] { return ListLost(globals); });
 
-  CLI::App* partition = noun->add_subcommand("partition", "Where names are at home");
+  flags::App* partition = noun->add_subcommand("partition", "Where names are at home");
   partition->require_subcommand(1);
   partition->fallthrough();
   line.Add(partition, "list", "All partitions and their homes",
            [&globals = line.globals] { return ListPartitions(globals); });
-  CLI::App* move =
+  flags::App* move =
       line.Add(partition, "move", "Move a partition to another region",
                [&globals = line.globals, options] { return MovePartition(globals, *options); });
   move->add_option("partition", options->partition, "Its number")->required();

@@ -145,30 +145,30 @@ int List(const Globals& globals, const Options& options) {
 
 void AddRecord(CommandLine& line) {
   const auto options = std::make_shared<Options>();
-  CLI::App* noun = line.AddNoun("record", "Records of a user in a team's own table");
+  flags::App* noun = line.AddNoun("record", "Records of a user in a team's own table");
   const auto add = [&](const char* verb, const char* help,
                        int (*act)(const Globals&, const Options&)) {
-    CLI::App* app = line.Add(noun, verb, help, [&globals = line.globals, options, act] {
+    flags::App* app = line.Add(noun, verb, help, [&globals = line.globals, options, act] {
       return act(globals, *options);
     });
     app->add_option("user", options->user)->required();
     app->add_option("table", options->table)->required();
     return app;
   };
-  CLI::App* put = add("put", "Put one under a key", Put);
+  flags::App* put = add("put", "Put one under a key", Put);
   put->add_option("key", options->key)->required();
   put->add_option("value", options->value, "JSON, or any text: Homeport does not look into it")
       ->required();
-  CLI::App* get = add("get", "One of them, as its home has it", Get);
+  flags::App* get = add("get", "One of them, as its home has it", Get);
   get->add_option("key", options->key)->required();
-  CLI::Option* any = get->add_flag("--any", options->any, "As the nearest region has it");
+  flags::Option* any = get->add_flag("--any", options->any, "As the nearest region has it");
   get->add_option("--at-least", options->at_least, "This version or a later one")
       ->type_name("VERSION")
       ->excludes(any);
   add("list", "All of them", List);
-  CLI::App* remove = add("delete", "Delete one", Delete);
+  flags::App* remove = add("delete", "Delete one", Delete);
   remove->add_option("key", options->key)->required();
-  for (CLI::App* write : {put, remove}) {
+  for (flags::App* write : {put, remove}) {
     write->add_option("--if-version", options->expects, "Only if this is its version, or none")
         ->type_name("VERSION");
   }

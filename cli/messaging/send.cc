@@ -6,7 +6,7 @@
 
 #include "cli/common/accounts.h"
 #include "cli/common/verbs.h"
-#include "core/messaging/model/commands.h"
+#include "core/messaging/values/commands.h"
 
 namespace homeport::cli {
 namespace {
@@ -90,14 +90,15 @@ int Recall(const Globals& globals, const Options& options) {
 
 void AddSend(CommandLine& line) {
   const auto options = std::make_shared<Options>();
-  CLI::App* send = line.Add(&line.app, "send", "Send a message",
-                            [&globals = line.globals, options] { return Send(globals, *options); });
+  flags::App* send =
+      line.Add(&line.app, "send", "Send a message",
+               [&globals = line.globals, options] { return Send(globals, *options); });
   send->add_option("--from", options->from)->required()->type_name("USER");
   send->add_option("--to", options->to)->type_name("USER");
   send->add_option("--group", options->group)->type_name("GROUP");
   send->add_option("--id", options->id, "Client message id, of a retry")->type_name("NUMBER");
   send->add_option("text", options->text, "The body; without it, all of stdin, any bytes");
-  CLI::App* recall =
+  flags::App* recall =
       line.Add(&line.app, "recall", "Take a message back",
                [&globals = line.globals, options] { return Recall(globals, *options); });
   recall->add_option("--from", options->from)->required()->type_name("USER");

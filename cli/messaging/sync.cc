@@ -4,7 +4,7 @@
 #include "cli/common/accounts.h"
 #include "cli/common/messages.h"
 #include "cli/common/verbs.h"
-#include "core/messaging/query/reading_order.h"
+#include "core/messaging/values/reading_order.h"
 #include "router/api/view_json.h"
 
 namespace homeport::cli {
@@ -117,8 +117,9 @@ core::Result<bool> MarkRead(const Globals& globals, const Options& options) {
 
 void AddSync(CommandLine& line) {
   const auto options = std::make_shared<Options>();
-  CLI::App* sync = line.Add(&line.app, "sync", "What a user has received",
-                            [&globals = line.globals, options] { return Sync(globals, *options); });
+  flags::App* sync =
+      line.Add(&line.app, "sync", "What a user has received",
+               [&globals = line.globals, options] { return Sync(globals, *options); });
   sync->add_option("user", options->user)->required();
   sync->add_option("--snapshot", options->snapshot, "Go on from an earlier answer")
       ->type_name("TOKEN");
@@ -126,13 +127,13 @@ void AddSync(CommandLine& line) {
                    "A registered device: what it brings is acknowledged")
       ->type_name("NUMBER");
   sync->add_flag("--follow", options->follow, "Go on as messages arrive");
-  CLI::App* read = line.Add(&line.app, "read", "Mark a conversation as read",
-                            [&globals = line.globals, options] {
-                              return PrintChanged("read", MarkRead(globals, *options),
-                                                  globals.format, "read", "it was read already");
-                            });
+  flags::App* read = line.Add(&line.app, "read", "Mark a conversation as read",
+                              [&globals = line.globals, options] {
+                                return PrintChanged("read", MarkRead(globals, *options),
+                                                    globals.format, "read", "it was read already");
+                              });
   read->add_option("user", options->user)->required();
-  CLI::Option_group* whom = read->add_option_group("conversation");
+  flags::App* whom = read->add_option_group("conversation");
   whom->add_option("--with", options->with, "The conversation with this user")->type_name("USER");
   whom->add_option("--group", options->group, "In this group")->type_name("GROUP");
   whom->require_option(1);

@@ -69,9 +69,9 @@ void AddUser(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto name = std::make_shared<std::string>();
   const auto home = std::make_shared<std::string>();
-  CLI::App* noun = line.AddNoun("user", "Users");
+  flags::App* noun = line.AddNoun("user", "Users");
   const auto handle = std::make_shared<std::string>();
-  CLI::App* create =
+  flags::App* create =
       line.Add(noun, "create", "Create a user at its home region",
                [&globals, name, home, handle] { return Create(globals, *name, *home, *handle); });
   create->add_option("name", *name)->required();
@@ -80,12 +80,12 @@ void AddUser(CommandLine& line) {
       ->type_name("REGION");
   create->add_option("--handle", *handle, "A name that is unique in the cluster, too")
       ->type_name("NAME");
-  CLI::App* show = line.Add(noun, "show", "Where a user is at home",
-                            [&globals, name] { return Show(globals, *name); });
+  flags::App* show = line.Add(noun, "show", "Where a user is at home",
+                              [&globals, name] { return Show(globals, *name); });
   show->add_option("name", *name)->required();
   const auto fields = std::make_shared<std::vector<std::string>>();
-  CLI::App* set = line.Add(noun, "set", "Set fields of a user's profile; an empty one is removed",
-                           [&globals, name, fields] { return Set(globals, *name, *fields); });
+  flags::App* set = line.Add(noun, "set", "Set fields of a user's profile; an empty one is removed",
+                             [&globals, name, fields] { return Set(globals, *name, *fields); });
   set->add_option("name", *name)->required();
   set->add_option("fields", *fields)->required()->type_name("NAME=VALUE");
   AddMigrate(line, noun);

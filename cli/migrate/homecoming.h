@@ -21,6 +21,6 @@ int BringHome(const Globals& globals, router::Client* client, const std::string&
               const core::RegionConfig& region, Homecoming home, double per_second);
 
 // region refill.
-void AddRefill(CommandLine& line, CLI::App* region);
+void AddRefill(CommandLine& line, flags::App* region);
 
 }  // namespace homeport::cli

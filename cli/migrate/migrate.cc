@@ -165,19 +165,19 @@ int Migrate(const Globals& globals, const Options& options) {
 
 }  // namespace
 
-void AddMigrate(CommandLine& line, CLI::App* noun) {
+void AddMigrate(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<Options>();
-  CLI::App* verb =
+  flags::App* verb =
       line.Add(noun, "migrate", "Give users another home region",
                [&globals = line.globals, options] { return Migrate(globals, *options); });
   verb->add_option("name", options->name, "One user");
   verb->add_option("--to", options->to, "Their new home")->required()->type_name("REGION");
   verb->add_option("--users", options->file, "Users by name, one a line")->type_name("FILE");
-  CLI::Option* from =
+  flags::Option* from =
       verb->add_option("--from", options->from, "Users of a region")->type_name("REGION");
   verb->add_option("--fraction", options->fraction,
                    "Of --from: which share, always the same users first")
-      ->check(CLI::Range(0.0, 1.0))
+      ->check(flags::Range(0.0, 1.0))
       ->needs(from);
   verb->add_flag("--groups", options->groups, "Of --from: its groups, too")->needs(from);
   AddRate(verb, &options->rate);

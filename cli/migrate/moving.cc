@@ -30,7 +30,7 @@ MigratorCounts Sum(const MigratorCounts& a, const MigratorCounts& b) {
 }  // namespace
 
 // An empty one is a variable that was not set, not a wish for all speed there is.
-void AddRate(CLI::App* verb, std::string* rate) {
+void AddRate(flags::App* verb, std::string* rate) {
   verb->add_option("--rate", *rate, "At most so many a second, as 200/s; 0: as fast as it goes")
       ->type_name("RATE")
       ->capture_default_str()

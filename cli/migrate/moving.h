@@ -2,7 +2,6 @@
 // heeds Ctrl-C and keeps the journal.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <functional>
 #include <string>
 #include <utility>
@@ -10,12 +9,13 @@
 
 #include "cli/common/journal.h"
 #include "cli/migrate/migrator.h"
+#include "core/flags/flags.h"
 #include "core/io/clock.h"
 
 namespace homeport::cli {
 
 // --rate of a command that moves users; what `rate` has is the default.
-void AddRate(CLI::App* verb, std::string* rate);
+void AddRate(flags::App* verb, std::string* rate);
 // "200/s" or "200"; "" and "0": 0, as fast as it goes.
 Result<double> ParseRate(const std::string& text);
 // In [0, 1), and nothing to do with shards: the same users every time, and those of a smaller share

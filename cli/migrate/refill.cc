@@ -9,6 +9,7 @@
 #include "cli/migrate/homecoming.h"
 #include "cli/migrate/moving.h"
 #include "core/io/files.h"
+#include "core/messaging/model/operations.h"
 
 namespace homeport::cli {
 namespace {
@@ -126,9 +127,9 @@ int Refill(const Globals& globals, const Options& options) {
 
 }  // namespace
 
-void AddRefill(CommandLine& line, CLI::App* region) {
+void AddRefill(CommandLine& line, flags::App* region) {
   const auto options = std::make_shared<Options>();
-  CLI::App* verb =
+  flags::App* verb =
       line.Add(region, "refill", "Who lived there before it was drained comes back",
                [&globals = line.globals, options] { return Refill(globals, *options); });
   verb->add_option("region", options->region)->required()->type_name("REGION");

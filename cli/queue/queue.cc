@@ -94,7 +94,7 @@ AskReplicas<quorum_queue::StatusAnswer>(core::Context&, const std::vector<QueueC
                                         const quorum_queue::ReplicaRequest&, core::Duration);
 
 void AddQueue(CommandLine& line) {
-  CLI::App* noun = line.AddNoun("queue", "The queue's replicas, streams and entries");
+  flags::App* noun = line.AddNoun("queue", "The queue's replicas, streams and entries");
   AddQueueStatus(line, noun);
   AddQueueInspect(line, noun);
   AddQueueDump(line, noun);

@@ -39,9 +39,9 @@ Result<std::map<quorum_queue::ReplicaSlot, Answer>> AskReplicas(
     const quorum_queue::ReplicaRequest& request, core::Duration within);
 
 // ---- the verbs
-void AddQueueStatus(CommandLine& line, CLI::App* noun);
-void AddQueueInspect(CommandLine& line, CLI::App* noun);
-void AddQueueDump(CommandLine& line, CLI::App* noun);
-void AddQueueGroup(CommandLine& line, CLI::App* queue);
+void AddQueueStatus(CommandLine& line, flags::App* noun);
+void AddQueueInspect(CommandLine& line, flags::App* noun);
+void AddQueueDump(CommandLine& line, flags::App* noun);
+void AddQueueGroup(CommandLine& line, flags::App* queue);
 
 }  // namespace homeport::cli

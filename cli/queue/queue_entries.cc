@@ -315,37 +315,37 @@ int Dump(const Globals& globals, const Options& options) {
   return Tell("queue dump", *stream, *end);
 }
 
-void AddStreamAndFrom(CLI::App* command, const std::shared_ptr<Options>& options) {
+void AddStreamAndFrom(flags::App* command, const std::shared_ptr<Options>& options) {
   command->add_option("stream", options->stream, "region/shard, as in sh/3")
       ->required()
       ->type_name("STREAM");
   command->add_option("--from", options->from, "First entry; without it the first that is kept")
       ->type_name("SEQ")
-      ->check(CLI::PositiveNumber);
+      ->check(flags::PositiveNumber());
 }
 
 }  // namespace
 
-void AddQueueInspect(CommandLine& line, CLI::App* noun) {
+void AddQueueInspect(CommandLine& line, flags::App* noun) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  CLI::App* inspect = line.Add(noun, "inspect", "Entries of a stream, decoded",
-                               [&globals, options] { return Inspect(globals, *options); });
+  flags::App* inspect = line.Add(noun, "inspect", "Entries of a stream, decoded",
+                                 [&globals, options] { return Inspect(globals, *options); });
   AddStreamAndFrom(inspect, options);
   inspect->add_option("--count", options->count, "How many")
-      ->check(CLI::PositiveNumber)
+      ->check(flags::PositiveNumber())
       ->capture_default_str();
 }
 
-void AddQueueDump(CommandLine& line, CLI::App* noun) {
+void AddQueueDump(CommandLine& line, flags::App* noun) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  CLI::App* dump = line.Add(noun, "dump", "Entries of a stream as they are, one JSON per line",
-                            [&globals, options] { return Dump(globals, *options); });
+  flags::App* dump = line.Add(noun, "dump", "Entries of a stream as they are, one JSON per line",
+                              [&globals, options] { return Dump(globals, *options); });
   AddStreamAndFrom(dump, options);
   dump->add_option("--to", options->to, "Last entry; without it all that is committed")
       ->type_name("SEQ")
-      ->check(CLI::PositiveNumber);
+      ->check(flags::PositiveNumber());
   dump->add_option("--out", options->out, "A new file; without it stdout")->type_name("FILE");
 }
 

@@ -174,16 +174,16 @@ int Drain(const Globals& globals, const Options& options) {
   return Report(globals, command, options, *result, waited, done, what);
 }
 
-void AddOptions(CLI::App* command, const std::shared_ptr<Options>& options) {
+void AddOptions(flags::App* command, const std::shared_ptr<Options>& options) {
   command->add_option("--region", options->region, "Of this one")->required()->type_name("REGION");
   command->add_option("--group", options->group, "Its number")->required()->type_name("GROUP");
 }
 
 }  // namespace
 
-void AddQueueGroup(CommandLine& line, CLI::App* queue) {
+void AddQueueGroup(CommandLine& line, flags::App* queue) {
   const Globals& globals = line.globals;
-  CLI::App* noun = queue->add_subcommand("group", "Groups of three replicas");
+  flags::App* noun = queue->add_subcommand("group", "Groups of three replicas");
   noun->require_subcommand(1);
   noun->fallthrough();
   const auto list = std::make_shared<Options>();
@@ -192,12 +192,12 @@ void AddQueueGroup(CommandLine& line, CLI::App* queue) {
       ->add_option("--region", list->region, "Only this one")
       ->type_name("REGION");
   const auto add = std::make_shared<Options>();
-  CLI::App* adding = line.Add(noun, "add", "A group begins, while the region runs",
-                              [&globals, add] { return Add(globals, *add); });
+  flags::App* adding = line.Add(noun, "add", "A group begins, while the region runs",
+                                [&globals, add] { return Add(globals, *add); });
   AddOptions(adding, add);
   adding->add_option("--wait", add->wait_s, "Until the writers use it")->type_name("SECONDS");
   const auto drain = std::make_shared<Options>();
-  CLI::App* draining =
+  flags::App* draining =
       line.Add(noun, "drain", "A group takes no entries any more, and is retired once it may",
                [&globals, drain] { return Drain(globals, *drain); });
   AddOptions(draining, drain);

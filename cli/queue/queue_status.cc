@@ -187,11 +187,11 @@ int ShowStatus(const Globals& globals, const Options& options) {
 
 }  // namespace
 
-void AddQueueStatus(CommandLine& line, CLI::App* noun) {
+void AddQueueStatus(CommandLine& line, flags::App* noun) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  CLI::App* status = line.Add(noun, "status", "Replicas and streams, asked of the replicas",
-                              [&globals, options] { return ShowStatus(globals, *options); });
+  flags::App* status = line.Add(noun, "status", "Replicas and streams, asked of the replicas",
+                                [&globals, options] { return ShowStatus(globals, *options); });
   status->add_option("--region", options->region, "Only this one")->type_name("REGION");
 }
 

@@ -133,10 +133,11 @@ int QueueVerify(const Globals& globals, const std::string& dir) {
 
 }  // namespace
 
-void AddQueueVerify(CommandLine& line, CLI::App* noun) {
+void AddQueueVerify(CommandLine& line, flags::App* noun) {
   auto dir = std::make_shared<std::string>();
-  CLI::App* command = line.Add(noun, "verify", "Check a replica's directory while nothing uses it",
-                               [&line, dir] { return QueueVerify(line.globals, *dir); });
+  flags::App* command =
+      line.Add(noun, "verify", "Check a replica's directory while nothing uses it",
+               [&line, dir] { return QueueVerify(line.globals, *dir); });
   command->add_option("directory", *dir, "The replica's directory")->required()->type_name("DIR");
 }
 

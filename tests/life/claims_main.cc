@@ -4,7 +4,6 @@
 // after that region's return the winner who does not have it must have been told so.
 // Exit code 0: so it is. tests/e2e/names_failover_test.py.
 #include <fmt/format.h>
-#include <CLI/CLI.hpp>
 
 #include <algorithm>
 #include <atomic>
@@ -14,6 +13,7 @@
 #include <random>
 #include <vector>
 
+#include "core/flags/flags.h"
 #include "core/io/clock.h"
 #include "core/json.h"
 #include "tests/life/crowd.h"
@@ -209,13 +209,15 @@ Result<size_t> Race(const Options& options) {
 
 int main(int argc, char** argv) {
   homeport::life::Options options;
-  CLI::App app("homeport-claims: clients of all regions claim the same names.");
+  homeport::flags::App app("homeport-claims: clients of all regions claim the same names.");
   app.add_option("--config", options.config, "The cluster's configuration")->required();
-  app.add_option("--names", options.names)->capture_default_str()->check(CLI::PositiveNumber);
+  app.add_option("--names", options.names)
+      ->capture_default_str()
+      ->check(homeport::flags::PositiveNumber());
   app.add_option("--seed", options.seed)->capture_default_str();
   app.add_flag("--forgets", options.forgets,
                "A takeover may forget claims: check after a line on stdin, when all is back");
-  CLI11_PARSE(app, argc, argv);
+  if (const auto exit_code = app.Parse(argc, argv)) return *exit_code;
   const auto wrong = homeport::life::Race(options);
   if (wrong.ok()) return *wrong == 0 ? 0 : 1;
   fmt::print(stderr, "homeport-claims: {}\n", wrong.status().ToString());

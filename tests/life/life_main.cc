@@ -2,7 +2,6 @@
 // regions and brings them back. When its standard input ends it stops, reads every inbox, and says
 // whether all that was acknowledged is there, once. Exit code 0: it is. tests/e2e/life_test.py.
 #include <fmt/format.h>
-#include <CLI/CLI.hpp>
 
 #include <poll.h>
 #include <unistd.h>
@@ -13,6 +12,7 @@
 #include <vector>
 
 #include "core/config/config.h"
+#include "core/flags/flags.h"
 #include "core/io/clock.h"
 #include "core/json.h"
 #include "router/client/client.h"
@@ -172,12 +172,15 @@ Result<Balance> Live(const Options& options) {
 
 int main(int argc, char** argv) {
   homeport::life::Options options;
-  CLI::App app("homeport-life: users who write to one another until standard input ends.");
+  homeport::flags::App app(
+      "homeport-life: users who write to one another until standard input ends.");
   app.add_option("--config", options.config, "The cluster's configuration")->required();
-  app.add_option("--users", options.users)->capture_default_str()->check(CLI::PositiveNumber);
+  app.add_option("--users", options.users)
+      ->capture_default_str()
+      ->check(homeport::flags::PositiveNumber());
   app.add_option("--rate", options.rate, "Messages a second")->capture_default_str();
   app.add_option("--seed", options.seed)->capture_default_str();
-  CLI11_PARSE(app, argc, argv);
+  if (const auto exit_code = app.Parse(argc, argv)) return *exit_code;
   const auto balance = homeport::life::Live(options);
   if (balance.ok()) return balance->good() ? 0 : 1;
   fmt::print(stderr, "homeport-life: {}\n", balance.status().ToString());

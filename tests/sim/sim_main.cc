@@ -4,11 +4,11 @@
 // and the command to see it again are printed. 2: bad arguments. docs/simulation.md.
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <chrono>
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "core/flags/flags.h"
 #include "tests/sim/queue_sim.h"
 
 namespace homeport::sim {
@@ -156,7 +156,8 @@ int RunSeeds(const Arguments& arguments) {
 
 int Main(int argc, char** argv) {
   Arguments arguments;
-  CLI::App app("Runs simulated worlds of the quorum queue, one per seed, and checks its promises");
+  homeport::flags::App app(
+      "Runs simulated worlds of the quorum queue, one per seed, and checks its promises");
   app.add_option("--seeds", arguments.seeds, "How many seeds")->capture_default_str();
   app.add_option("--start", arguments.start, "The first seed")->capture_default_str();
   app.add_option("--seconds", arguments.seconds, "Stop after so many seconds; 0: no limit")
@@ -168,12 +169,12 @@ int Main(int argc, char** argv) {
   app.add_option("--events", arguments.events, "How many last events a failure shows")
       ->capture_default_str();
   app.add_option("--twice-every", arguments.twice_every, "Run every so-many-th seed twice")
-      ->check(CLI::PositiveNumber)
+      ->check(homeport::flags::PositiveNumber())
       ->capture_default_str();
   app.add_option("--output", arguments.output, "table or json")
-      ->check(CLI::IsMember({"table", "json"}))
+      ->check(homeport::flags::IsMember({"table", "json"}))
       ->capture_default_str();
-  CLI11_PARSE(app, argc, argv);
+  if (const auto exit_code = app.Parse(argc, argv)) return *exit_code;
   if (arguments.list_bugs) {
     ListBugs(arguments);
     return 0;

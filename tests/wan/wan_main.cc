@@ -3,12 +3,12 @@
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
-#include <CLI/CLI.hpp>
 
 #include <cstdio>
 #include <exception>
 
 #include "core/config/table_reader.h"
+#include "core/flags/flags.h"
 #include "core/io/clock.h"
 #include "core/io/files.h"
 #include "core/version.h"
@@ -119,7 +119,7 @@ Status Tell(const Options& options) {
 
 int Run(int argc, char** argv) {
   Options options;
-  CLI::App app(
+  flags::App app(
       "homeport-wan: carries TCP connections between regions through links with a delay, jitter "
       "and a bandwidth, which stall, are cut and healed by command. For tests.");
   app.set_version_flag("--version", fmt::format("homeport-wan {}", core::kVersion));
@@ -132,18 +132,14 @@ int Run(int argc, char** argv) {
       ->type_name("HOST");
   app.add_option("--control", options.control, "Where commands are taken")->type_name("HOST:PORT");
   app.add_option("--seed", options.seed, "Of the jitter")->capture_default_str();
-  CLI::App* tell = app.add_subcommand(
+  flags::App* tell = app.add_subcommand(
       "tell",
       "Send one command to the WAN box at --control: status, set LINES delay_ms=15 "
       "jitter_ms=2 mbit_per_s=100, cut LINES, stall LINES MS, heal LINES, reset LINES; "
       "LINES as 'sh>hk', 'sh<>hk' or 'sh<>*'");
   tell->fallthrough();
   tell->add_option("command", options.tell, "Its words")->required();
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : 2;
-  }
+  if (const auto exit_code = app.Parse(argc, argv)) return *exit_code;
   const Status status = tell->parsed() ? Tell(options) : Serve(options);
   if (status.ok()) return 0;
   fmt::print(stderr, "homeport-wan: {}\n", status.ToString());

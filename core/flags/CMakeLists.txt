@@ -1,0 +1,1 @@
+homeport_folder(COLD LINK CLI11::CLI11)

@@ -1,0 +1,174 @@
+#include "core/flags/flags.h"
+
+#include <CLI/CLI.hpp>
+#include <utility>
+
+namespace homeport::flags {
+
+Check PositiveNumber() {
+  return [](CLI::Option* option) { option->check(CLI::PositiveNumber); };
+}
+
+Check IsMember(std::vector<std::string> allowed) {
+  return [allowed = std::move(allowed)](CLI::Option* option) {
+    option->check(CLI::IsMember(allowed));
+  };
+}
+
+Check Range(uint32_t min, uint32_t max) {
+  return [=](CLI::Option* option) { option->check(CLI::Range(min, max)); };
+}
+
+Check Range(double min, double max) {
+  return [=](CLI::Option* option) { option->check(CLI::Range(min, max)); };
+}
+
+Option* Option::required() {
+  option_->required();
+  return this;
+}
+
+Option* Option::type_name(const std::string& name) {
+  option_->type_name(name);
+  return this;
+}
+
+Option* Option::capture_default_str() {
+  option_->capture_default_str();
+  return this;
+}
+
+Option* Option::envname(const std::string& variable) {
+  option_->envname(variable);
+  return this;
+}
+
+Option* Option::expected(int min, int max) {
+  option_->expected(min, max);
+  return this;
+}
+
+Option* Option::needs(const Option* other) {
+  option_->needs(other->option_);
+  return this;
+}
+
+Option* Option::needs(const std::string& other) {
+  option_->needs(other);
+  return this;
+}
+
+Option* Option::excludes(const Option* other) {
+  option_->excludes(other->option_);
+  return this;
+}
+
+Option* Option::check(const Check& condition) {
+  condition(option_);
+  return this;
+}
+
+Option* Option::check(const std::function<std::string(const std::string&)>& complain) {
+  option_->check(complain);
+  return this;
+}
+
+size_t Option::count() const {
+  return option_->count();
+}
+
+App::App(const std::string& description)
+    : root_(std::make_unique<CLI::App>(description)), app_(root_.get()) {}
+
+App::App(CLI::App* part) : app_(part) {}
+
+App::~App() = default;
+
+Option* App::Keep(CLI::Option* option) {
+  return options_.emplace_back(std::make_unique<Option>(option)).get();
+}
+
+App* App::Keep(CLI::App* part) {
+  return parts_.emplace_back(std::unique_ptr<App>(new App(part))).get();
+}
+
+template <class Value>
+Option* App::add_option(const std::string& name, Value& variable, const std::string& help) {
+  return Keep(app_->add_option(name, variable, help));
+}
+
+Option* App::add_flag(const std::string& name, bool& variable, const std::string& help) {
+  return Keep(app_->add_flag(name, variable, help));
+}
+
+Option* App::add_choice(const std::string& name, const std::map<std::string, int>& choices,
+                        const std::function<void(const int&)>& set, const std::string& help) {
+  return Keep(
+      app_->add_option_function<int>(name, set, help)->transform(CLI::CheckedTransformer(choices)));
+}
+
+App* App::add_subcommand(const std::string& name, const std::string& help) {
+  return Keep(app_->add_subcommand(name, help));
+}
+
+App* App::add_option_group(const std::string& name) {
+  return Keep(app_->add_option_group(name));
+}
+
+void App::description(const std::string& text) {
+  app_->description(text);
+}
+
+void App::footer(const std::string& text) {
+  app_->footer(text);
+}
+
+void App::group(const std::string& name) {
+  app_->group(name);
+}
+
+void App::set_version_flag(const std::string& name, const std::string& version) {
+  app_->set_version_flag(name, version);
+}
+
+void App::require_subcommand(int count) {
+  app_->require_subcommand(count);
+}
+
+void App::require_option(int count) {
+  app_->require_option(count);
+}
+
+void App::fallthrough() {
+  app_->fallthrough();
+}
+
+void App::callback(std::function<void()> on_parsed) {
+  app_->callback(std::move(on_parsed));
+}
+
+bool App::parsed() const {
+  return app_->parsed();
+}
+
+std::optional<int> App::Parse(int argc, const char* const* argv) {
+  try {
+    app_->parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    return app_->exit(error) == 0 ? 0 : 2;
+  }
+  return std::nullopt;
+}
+
+template Option* App::add_option(const std::string&, int&, const std::string&);
+template Option* App::add_option(const std::string&, uint16_t&, const std::string&);
+template Option* App::add_option(const std::string&, uint32_t&, const std::string&);
+template Option* App::add_option(const std::string&, uint64_t&, const std::string&);
+template Option* App::add_option(const std::string&, double&, const std::string&);
+template Option* App::add_option(const std::string&, std::string&, const std::string&);
+template Option* App::add_option(const std::string&, std::optional<uint64_t>&, const std::string&);
+template Option* App::add_option(const std::string&, std::optional<std::string>&,
+                                 const std::string&);
+template Option* App::add_option(const std::string&, std::vector<std::string>&, const std::string&);
+
+}  // namespace homeport::flags
