@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "core/config/options.h"
-#include "core/messaging/model/commands.h"
+#include "core/messaging/values/commands.h"
 #include "core/time.h"
 
 namespace homeport::router {

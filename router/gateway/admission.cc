@@ -7,6 +7,7 @@
 
 #include "core/messaging/entries/takeovers.h"
 #include "core/messaging/model/handles.h"
+#include "core/messaging/model/operations.h"
 #include "core/messaging/query/queries.h"
 
 namespace homeport::router {
@@ -68,12 +69,6 @@ struct Admission::ByCommand {
     RETURN_IF_ERROR(self.directory_.ServedHere(command.user));
     return self.CheckReceiver(command.peer, stranger);
   }
-  Status operator()(const core::LeaveGroup& command) const {
-    return self.directory_.ServedHere(command.group);
-  }
-  Status operator()(const core::Acknowledge& command) const {
-    return self.directory_.ServedHere(command.user);
-  }
   Status operator()(const core::CreateGroup& command) const {
     RETURN_IF_ERROR(self.CheckBirth(command.group));
     return self.CheckReceiver(command.owner, stranger);
@@ -91,7 +86,7 @@ struct Admission::ByCommand {
   // All others change what is their subject's own.
   template <class Change>
   Status operator()(const Change& command) const {
-    return self.directory_.ServedHere(core::SubjectOf(command));
+    return self.directory_.ServedHere(core::AccountOf(command));
   }
 };
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <string_view>
 
-#include "core/messaging/model/account.h"
-#include "core/messaging/model/commands.h"
-#include "core/messaging/query/snapshot.h"
+#include "core/messaging/values/account.h"
+#include "core/messaging/values/commands.h"
+#include "core/messaging/values/snapshot.h"
 #include "core/store/store.h"
 #include "core/time.h"
 #include "replicator/region.h"

@@ -6,6 +6,7 @@
 
 #include "core/check.h"
 #include "router/gateway/gateway_impl.h"
+#include "router/wire/request_traits.h"
 #include "router/wire/sealed_identity.h"
 
 namespace homeport::router {
@@ -131,7 +132,10 @@ void Gateway::Receive(Instant now, ClientPeer peer, std::string_view bytes, Gate
     ++self.stats.limited;
     return self.Reply(origin, refused);
   }
-  const auto writer = Impl::WriterOf(request.body);
+  if (Status refused = self.CheckAuthority(peer, IssuerOf(request.body)); !refused.ok()) {
+    return self.Reply(origin, refused);
+  }
+  const auto writer = OwnWriterOf(request.body);
   self.AnswerOrAwaitArrival(origin, std::move(request.body), request.known,
                             now + self.options.arrival_hold);
   if (writer && self.options.config.follow_writes > 0) self.Follow(*writer, request.from);

@@ -31,7 +31,7 @@
 #include "core/config/config.h"
 #include "core/store/store.h"
 #include "core/time.h"
-#include "quorum_queue/repair/regrouper.h"
+#include "quorum_queue/protocol/group_orders.h"
 #include "replicator/region.h"
 #include "router/directory/directory.h"
 #include "router/requests/long_polls.h"

@@ -23,12 +23,6 @@ bool IsOneOf(const core::Command& command) {
   return (std::holds_alternative<Kinds>(command) || ...);
 }
 
-// What operators order; it is carried out whatever clients are told.
-bool IsOrder(const core::Command& command) {
-  return IsOneOf<core::MoveHome, core::ResolveConflict, core::OrderRegion, core::WriteJournal>(
-      command);
-}
-
 ResponseBody UinOf(const core::CommandResult& result) {
   return UinAnswer{result.uin};
 }
@@ -57,7 +51,10 @@ auto AnswerOf(const core::Command& command) {
 Status Gateway::Impl::CheckCommand(const core::Command& command,
                                    std::optional<Admission::Stranger>* stranger) {
   RETURN_IF_ERROR(admission.Admit(command, stranger));
-  if (!IsOrder(command)) RETURN_IF_ERROR(states.CheckUnblocked(self));
+  // A blocked region still carries out admin commands.
+  if (core::IssuerOf(command) != core::Issuer::kOperator) {
+    RETURN_IF_ERROR(states.CheckUnblocked(self));
+  }
   return region->AcceptsWrites();
 }
 
@@ -97,9 +94,6 @@ Ticket Gateway::Impl::Execute(core::Command command, PendingCommand pending) {
 }
 
 void Gateway::Impl::Answer(const Origin& origin, core::ChangeCommand command) {
-  const bool is_order = std::holds_alternative<core::MoveHome>(command) ||
-                        std::holds_alternative<core::ResolveConflict>(command);
-  if (is_order && !MayOrder(origin)) return;
   std::visit([&](auto& one) { Answer(origin, core::Command(std::move(one))); }, command);
 }
 
@@ -168,20 +162,6 @@ void Gateway::Impl::AskForIds() {
 }
 
 // ---- homes that follow
-
-std::optional<Uin> Gateway::Impl::WriterOf(const RequestBody& request) {
-  if (const auto* send = std::get_if<core::SendMessage>(&request)) return send->from;
-  const auto* change = std::get_if<core::ChangeCommand>(&request);
-  if (change == nullptr) return std::nullopt;
-  return std::visit(
-      [](const auto& one) -> std::optional<Uin> {
-        if constexpr (
-            requires { one.user; } && !requires { one.group; })
-          return one.user;
-        return std::nullopt;
-      },
-      *change);
-}
 
 // Behind the write in its user's queue.
 void Gateway::Impl::Follow(Uin user, Incarnation from) {

@@ -18,8 +18,8 @@
 #include <optional>
 #include <string>
 
-#include "core/messaging/model/commands.h"
-#include "core/messaging/query/snapshot.h"
+#include "core/messaging/values/commands.h"
+#include "core/messaging/values/snapshot.h"
 #include "router/directory/directory.h"
 #include "router/directory/local_reads.h"
 #include "router/directory/region_states.h"
@@ -86,8 +86,6 @@ struct Gateway::Impl {
                             std::optional<Admission::Stranger>* stranger);
   replicator::Ticket Execute(core::Command command, PendingCommand pending = {});
   void AskForIds();
-  // The user whose own data a request writes.
-  static std::optional<core::Uin> WriterOf(const RequestBody& request);
   // His home may follow him to where he writes from.
   void Follow(core::Uin user, core::Incarnation from);
   void SumUpFollows();
@@ -145,10 +143,8 @@ struct Gateway::Impl {
   void TellShard(const core::Acknowledge& what);
 
   // ---- orders
-  // Answered, and false, when it comes from no operator.
-  bool MayOrder(const Origin& origin);
-  void Answer(const Origin& origin, core::OrderRegion command);
-  void Answer(const Origin& origin, core::WriteJournal command);
+  // Returns kRefused if the peer may not send a request that declares this issuer.
+  core::Status CheckAuthority(ClientPeer peer, core::Issuer issuer) const;
   void Answer(const Origin& origin, const AddQueueGroupRequest& request);
   void Answer(const Origin& origin, const DrainQueueGroupRequest& request);
   void Answer(const Origin& origin, const JournalRequest& request);

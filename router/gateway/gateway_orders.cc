@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/messaging/failover/conflicts.h"
+#include "core/messaging/model/operations.h"
 #include "core/messaging/query/queries.h"
 #include "router/wire/sealed_identity.h"
 
@@ -13,29 +15,27 @@ using core::Instant;
 using core::Status;
 using replicator::Ticket;
 
-bool Gateway::Impl::MayOrder(const Origin& origin) {
-  if (IsSealed(sealing_key, SealedRole::kOperator, origin.peer)) return true;
-  Reply(origin, Status::Refused("an operator's order: it needs the cluster's secret, which "
-                                "stands in cluster.toml, and a gateway of the region itself"));
-  return false;
-}
-
-void Gateway::Impl::Answer(const Origin& origin, core::OrderRegion command) {
-  if (MayOrder(origin)) Answer(origin, core::Command(std::move(command)));
-}
-
-void Gateway::Impl::Answer(const Origin& origin, core::WriteJournal command) {
-  if (MayOrder(origin)) Answer(origin, core::Command(std::move(command)));
+Status Gateway::Impl::CheckAuthority(ClientPeer peer, core::Issuer issuer) const {
+  switch (issuer) {
+    case core::Issuer::kClient:
+      return {};
+    case core::Issuer::kOperator:
+      if (IsSealed(sealing_key, SealedRole::kOperator, peer)) return {};
+      return Status::Refused(
+          "an operator's order: it needs the cluster's secret, which "
+          "stands in cluster.toml, and a gateway of the region itself");
+    case core::Issuer::kGateway:
+      break;
+  }
+  return Status::Refused("only the gateway itself issues this command");
 }
 
 void Gateway::Impl::Answer(const Origin& origin, const AddQueueGroupRequest& request) {
-  if (!MayOrder(origin)) return;
   out->orders.push_back(quorum_queue::AddGroupOrder{
       TicketOf(origin), quorum_queue::GroupId(request.group), request.endpoints});
 }
 
 void Gateway::Impl::Answer(const Origin& origin, const DrainQueueGroupRequest& request) {
-  if (!MayOrder(origin)) return;
   out->orders.push_back(
       quorum_queue::DrainGroupOrder{TicketOf(origin), quorum_queue::GroupId(request.group)});
 }
@@ -66,7 +66,6 @@ void Gateway::KeepRecord(Instant now, core::JournalRecord record, GatewayOutput*
 // ---- what only operators, and other regions, may read
 
 void Gateway::Impl::Answer(const Origin& origin, const JournalRequest& request) {
-  if (!MayOrder(origin)) return;
   std::optional<core::JournalPlace> next;
   JournalPage page{core::ListJournal(*store, request.after, &next)};
   page.more = next.has_value();
@@ -74,14 +73,12 @@ void Gateway::Impl::Answer(const Origin& origin, const JournalRequest& request) 
 }
 
 void Gateway::Impl::Answer(const Origin& origin, const ConflictsRequest& request) {
-  if (!MayOrder(origin)) return;
   ConflictsPage page;
   page.conflicts = core::ListConflicts(*store, options.config.shards, request.after, &page.next);
   ReplyOnce(origin, page);
 }
 
 void Gateway::Impl::Answer(const Origin& origin, const RelayEntriesRequest& request) {
-  if (!MayOrder(origin)) return;
   if (relay_reads.size() >= options.relay_reads_max) {
     return Reply(origin, Status::Overloaded(100, "many entries are being read; try again"));
   }

@@ -6,6 +6,7 @@
 
 #include "core/check.h"
 #include "core/messaging/query/queries.h"
+#include "core/messaging/query/records.h"
 #include "router/gateway/dead_regions.h"
 
 namespace homeport::router {

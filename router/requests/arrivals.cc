@@ -3,6 +3,7 @@
 #include <type_traits>
 
 #include "core/check.h"
+#include "router/wire/request_traits.h"
 
 namespace homeport::router {
 
@@ -63,16 +64,11 @@ std::optional<Instant> Arrivals::NextDeadline() const {
 }
 
 std::optional<Uin> SubjectOfRequest(const RequestBody& request) {
+  if (const std::optional<Uin> account = AccountOfCommand(request)) return account;
   return std::visit(
       [](const auto& body) -> std::optional<Uin> {
         using Body = std::decay_t<decltype(body)>;
-        if constexpr (std::is_same_v<Body, core::SendMessage>) {
-          return body.from;
-        } else if constexpr (std::is_same_v<Body, core::ChangeCommand>) {
-          return core::SubjectOf(body);
-        } else if constexpr (std::is_same_v<Body, core::JoinGroup> ||
-                             std::is_same_v<Body, core::LeaveGroup> ||
-                             std::is_same_v<Body, AwaitSequencedRequest>) {
+        if constexpr (std::is_same_v<Body, AwaitSequencedRequest>) {
           return body.group;
         } else if constexpr (std::is_same_v<Body, SyncRequest> ||
                              std::is_same_v<Body, AwaitNewsRequest> ||

@@ -4,6 +4,7 @@
 #include <type_traits>
 #include <variant>
 
+#include "router/wire/request_traits.h"
 #include "router/wire/sealed_identity.h"
 
 namespace homeport::router {
@@ -21,34 +22,13 @@ struct Asker {
   uint32_t share = 1;  // of one request, as TokenBucket has it
 };
 
-// What changes a group is not asked by the group.
-Uin AskerOfChange(const core::ChangeCommand& change) {
-  if (const auto* create = std::get_if<core::CreateGroup>(&change)) return create->owner;
-  return std::visit(
-      [&](const auto& one) {
-        if constexpr (requires { one.by; }) {
-          return one.by;
-        } else {
-          return core::SubjectOf(change);
-        }
-      },
-      change);
-}
-
 // The user who asks; nullopt: it may be anybody.
 std::optional<Asker> AskerOf(const RequestBody& request) {
+  if (const std::optional<Uin> actor = ActorOfCommand(request)) return Asker{*actor};
   return std::visit(
       []<class Body>(const Body& body) -> std::optional<Asker> {
-        if constexpr (std::is_same_v<Body, core::SendMessage>) {
-          return Asker{body.from};
-        } else if constexpr (std::is_same_v<Body, core::ChangeCommand>) {
-          return Asker{AskerOfChange(body)};
-        } else if constexpr (std::is_same_v<Body, core::JoinGroup> ||
-                             std::is_same_v<Body, core::LeaveGroup>) {
-          return Asker{body.user};
-        } else if constexpr (std::is_same_v<Body, SyncRequest> ||
-                             std::is_same_v<Body, RecordsRequest> ||
-                             std::is_same_v<Body, AwaitNewsRequest>) {
+        if constexpr (std::is_same_v<Body, SyncRequest> || std::is_same_v<Body, RecordsRequest> ||
+                      std::is_same_v<Body, AwaitNewsRequest>) {
           return Asker{body.user, kReadsOfOne};
         } else {
           return std::nullopt;

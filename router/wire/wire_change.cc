@@ -216,9 +216,9 @@ Result<ChangeCommand> ReadKind(wire::Change::Reader from) {
 void FillChange(const ChangeCommand& from, wire::Change::Builder to) {
   to.setSubject(core::SubjectOf(from).value());
   std::visit(
-      [&](const auto& command) {
+      [&]<class One>(const One& command) {
         Fill(to, command);
-        if constexpr (requires { command.once; }) to.setOnce(command.once.value());
+        if constexpr (core::KeyedCommand<One>) to.setOnce(core::IdempotencyKeyOf(command).value());
         if constexpr (requires { command.expects; }) {
           if (command.expects) FillVersion(*command.expects, to.initExpects());
         }
@@ -229,8 +229,10 @@ void FillChange(const ChangeCommand& from, wire::Change::Builder to) {
 Result<ChangeCommand> ReadChange(wire::Change::Reader from) {
   ASSIGN_OR_RETURN(ChangeCommand change, ReadKind(from));
   std::visit(
-      [&](auto& command) {
-        if constexpr (requires { command.once; }) command.once = ClientMessageId(from.getOnce());
+      [&]<class One>(One& command) {
+        if constexpr (core::KeyedCommand<One>) {
+          core::IdempotencyKeyOf(command) = ClientMessageId(from.getOnce());
+        }
         if constexpr (requires { command.expects; }) {
           if (from.hasExpects()) command.expects = ReadVersion(from.getExpects());
         }

@@ -135,34 +135,21 @@ struct Evaluator::Impl {
   // Of a command with an id that was executed already: its first answer.
   template <class One>
   CommandResult Run(const One& command) {
-    if constexpr (requires { command.once; }) {
-      if (command.once != ClientMessageId()) {
-        return RunOnce(OwnerOf(command), OnceOf(command), [&] { return (*this)(command); });
+    if constexpr (KeyedCommand<One>) {
+      if (IdempotencyKeyOf(command) != ClientMessageId()) {
+        return RunOnce(AccountOf(command), OnceOf(command), [&] { return (*this)(command); });
       }
     }
     return (*this)(command);
   }
-  // Whose commands it is among: a group's, or a user's.
-  template <class One>
-  static Uin OwnerOf(const One& command) {
-    if constexpr (requires { command.group; }) {
-      return command.group;
-    } else {
-      return command.user;
-    }
-  }
-  // Its id among those. Many users act on one group, and each may count from 1: theirs are set far
-  // apart (Fibonacci hashing).
+  // The key under which the subject remembers a command. Many users act on one group, and each may
+  // count from 1, so their keys are spread far apart (Fibonacci hashing).
   template <class One>
   static ClientMessageId OnceOf(const One& command) {
     constexpr uint64_t kSpread = 0x9e3779b97f4a7c15;
-    if constexpr (requires { command.by; }) {
-      return ClientMessageId(command.once.value() + kSpread * command.by.value());
-    } else if constexpr (requires { command.group; }) {
-      return ClientMessageId(command.once.value() + kSpread * command.user.value());
-    } else {
-      return command.once;
-    }
+    const ClientMessageId key = IdempotencyKeyOf(command);
+    if (ActsOnOwnAccount<One>()) return key;
+    return ClientMessageId(key.value() + kSpread * ActorOf(command).value_or(Uin()).value());
   }
   CommandResult RunOnce(Uin owner, ClientMessageId once, const std::function<CommandResult()>& run);
 

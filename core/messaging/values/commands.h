@@ -10,7 +10,8 @@
 #include <vector>
 
 #include "core/ids.h"
-#include "core/messaging/model/operations.h"
+#include "core/messaging/values/admin.h"
+#include "core/messaging/values/command_traits.h"
 #include "core/status.h"
 #include "core/time.h"
 
@@ -49,12 +50,16 @@ enum class AccountKind : uint8_t { kUser = 0, kGroup = 1, kPartition = 2 };
 // nothing when they come again late.
 
 // Gives out a fresh Uin of this region (answer: uin). Any shard.
-struct NewUin {};
+struct NewUin {
+  using Traits = CommandTraits<OnRegion, ByNoUser, NotIdempotent, Issuer::kClient>;
+};
 // As many fresh ids of this region, from a shard of the client's choice. Answer: uin, the first;
 // the next ones are each as many higher as the cluster has shards. kTooLarge past kIdsMax.
 struct AllocateIds {
   uint32_t count = 0;
   ShardId shard;
+  using Traits =
+      CommandTraits<OnShard<&AllocateIds::shard>, ByNoUser, NotIdempotent, Issuer::kClient>;
 };
 inline constexpr uint32_t kIdsMax = 1'000'000;
 // At the name's partition: binds name to uin, or answers the uin it is bound to already (answer:
@@ -63,6 +68,7 @@ struct ClaimName {
   AccountKind kind = AccountKind::kUser;
   std::string name;
   Uin uin;
+  using Traits = CommandTraits<OnName<&ClaimName::name>, ByNoUser, Idempotent, Issuer::kClient>;
 };
 // At ShardOf(uin) in the birth region. Again with the same name: `changed` is false. With another:
 // kTaken.
@@ -70,6 +76,8 @@ struct CreateAccount {
   Uin uin;
   AccountKind kind = AccountKind::kUser;
   std::string name;
+  using Traits =
+      CommandTraits<OnAccount<&CreateAccount::uin>, ByNoUser, Idempotent, Issuer::kClient>;
 };
 // At the sender's home. `to` is a user, or a group when to_group; anyone may post to a group, a
 // member or not. A retry (same client message id) returns the first answer, `changed` is false.
@@ -82,6 +90,8 @@ struct SendMessage {
   Uin to;
   bool to_group = false;
   std::string body;
+  using Traits = CommandTraits<OnAccount<&SendMessage::from>, ByUser<&SendMessage::from>,
+                               OncePerMessage<&SendMessage::client_message>, Issuer::kClient>;
 };
 // At the group's home. Answer: changed. The user need not be known there yet. kTooLarge past
 // kGroupMembersMax.
@@ -89,11 +99,15 @@ struct JoinGroup {
   Uin group;
   Uin user;
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&JoinGroup::group>, ByUser<&JoinGroup::user>,
+                               OncePerKey<&JoinGroup::once>, Issuer::kClient>;
 };
 struct LeaveGroup {
   Uin group;
   Uin user;
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&LeaveGroup::group>, ByUser<&LeaveGroup::user>,
+                               OncePerKey<&LeaveGroup::once>, Issuer::kClient>;
 };
 // At the user's home. The same install gets the same number again. Answer: device. kTooLarge when
 // kDevicesMax are registered and none of them is gone.
@@ -102,11 +116,15 @@ struct RegisterDevice {
   uint64_t install = 0;  // a random number that the client made once; not 0
   std::string name;
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&RegisterDevice::user>, ByUser<&RegisterDevice::user>,
+                               OncePerKey<&RegisterDevice::once>, Issuer::kClient>;
 };
 // At the user's home: a device that is lost. Answer: changed.
 struct RemoveDevice {
   Uin user;
   DeviceNumber device;
+  using Traits = CommandTraits<OnAccount<&RemoveDevice::user>, ByUser<&RemoveDevice::user>,
+                               Idempotent, Issuer::kClient>;
 };
 // At the user's home: the device brought a snapshot with this stamp of the messages table. Written
 // only when it is worth it (MessagingOptions). Answer: changed.
@@ -114,6 +132,8 @@ struct Acknowledge {
   Uin user;
   DeviceNumber device;
   Stamp messages;
+  using Traits = CommandTraits<OnAccount<&Acknowledge::user>, ByUser<&Acknowledge::user>,
+                               Idempotent, Issuer::kGateway>;
 };
 // At the user's home: these fields have these values; an empty value removes one. Answer: changed.
 struct ProfileField {
@@ -125,6 +145,8 @@ struct SetProfile {
   Uin user;
   std::vector<ProfileField> fields;
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&SetProfile::user>, ByUser<&SetProfile::user>,
+                               OncePerKey<&SetProfile::once>, Issuer::kClient>;
 };
 // At the user's home; the peer's hears of it. Answer: changed. To accept is to ask, too.
 struct AskContact {
@@ -132,11 +154,15 @@ struct AskContact {
   Uin peer;
   std::string text;
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&AskContact::user>, ByUser<&AskContact::user>,
+                               OncePerKey<&AskContact::once>, Issuer::kClient>;
 };
 struct DeleteContact {
   Uin user;
   Uin peer;
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&DeleteContact::user>, ByUser<&DeleteContact::user>,
+                               OncePerKey<&DeleteContact::once>, Issuer::kClient>;
 };
 // Or no longer. The peer hears nothing of it, but what it sends is refused.
 struct BlockContact {
@@ -144,17 +170,23 @@ struct BlockContact {
   Uin peer;
   bool blocked = true;
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&BlockContact::user>, ByUser<&BlockContact::user>,
+                               OncePerKey<&BlockContact::once>, Issuer::kClient>;
 };
 struct RemarkContact {
   Uin user;
   Uin peer;
   std::string remark;
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&RemarkContact::user>, ByUser<&RemarkContact::user>,
+                               OncePerKey<&RemarkContact::once>, Issuer::kClient>;
 };
 // At the sender's home: takes a message back. Answer: message, changed. kRefused when too late.
 struct RecallMessage {
   Uin user;
   ClientMessageId client_message;
+  using Traits = CommandTraits<OnAccount<&RecallMessage::user>, ByUser<&RecallMessage::user>,
+                               Idempotent, Issuer::kClient>;
 };
 // At the user's home: it has read the conversation with this user, or in this group, through that
 // place of its inbox; one to one, the other user hears of it. Answer: changed. kTooLarge past
@@ -163,6 +195,8 @@ struct MarkRead {
   Uin user;
   Uin with;
   Stamp through;
+  using Traits = CommandTraits<OnAccount<&MarkRead::user>, ByUser<&MarkRead::user>, Idempotent,
+                               Issuer::kClient>;
 };
 
 // At the user's home: a record of a table that a team added. Answer: changed, version (of the
@@ -176,6 +210,8 @@ struct PutRecord {
   std::string value;
   ClientMessageId once = {};
   std::optional<Stamp> expects = {};
+  using Traits = CommandTraits<OnAccount<&PutRecord::user>, ByUser<&PutRecord::user>,
+                               OncePerKey<&PutRecord::once>, Issuer::kClient>;
 };
 struct DeleteRecord {
   Uin user;
@@ -183,6 +219,8 @@ struct DeleteRecord {
   std::string key;
   ClientMessageId once = {};
   std::optional<Stamp> expects = {};
+  using Traits = CommandTraits<OnAccount<&DeleteRecord::user>, ByUser<&DeleteRecord::user>,
+                               OncePerKey<&DeleteRecord::once>, Issuer::kClient>;
 };
 
 // At the birth region of `group`: a group with an owner, its first member. Again is nothing new.
@@ -191,6 +229,8 @@ struct CreateGroup {
   std::string name;
   Uin owner;
   std::string title;
+  using Traits = CommandTraits<OnAccount<&CreateGroup::group>, ByUser<&CreateGroup::owner>,
+                               Idempotent, Issuer::kClient>;
 };
 // At the group's home, `by` its owner, else kRefused. Answer: changed.
 struct RenameGroup {
@@ -198,12 +238,16 @@ struct RenameGroup {
   Uin by;
   std::string title;
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&RenameGroup::group>, ByUser<&RenameGroup::by>,
+                               OncePerKey<&RenameGroup::once>, Issuer::kClient>;
 };
 struct CloseGroup {
   Uin group;
   Uin by;
   bool closed = true;
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&CloseGroup::group>, ByUser<&CloseGroup::by>,
+                               OncePerKey<&CloseGroup::once>, Issuer::kClient>;
 };
 // kTooLarge past MessagingOptions::group_members_max.
 struct AddMember {
@@ -211,12 +255,16 @@ struct AddMember {
   Uin by;
   Uin user;
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&AddMember::group>, ByUser<&AddMember::by>,
+                               OncePerKey<&AddMember::once>, Issuer::kClient>;
 };
 struct RemoveMember {
   Uin group;
   Uin by;
   Uin user;
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&RemoveMember::group>, ByUser<&RemoveMember::by>,
+                               OncePerKey<&RemoveMember::once>, Issuer::kClient>;
 };
 // To a member, which is the owner from then on.
 struct TransferGroup {
@@ -224,6 +272,8 @@ struct TransferGroup {
   Uin by;
   Uin to;
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&TransferGroup::group>, ByUser<&TransferGroup::by>,
+                               OncePerKey<&TransferGroup::once>, Issuer::kClient>;
 };
 
 // At the home of a user or group: from then on its home is `to`, with all that is its own. Answer:
@@ -231,6 +281,8 @@ struct TransferGroup {
 struct MoveHome {
   Uin subject;
   Incarnation to;
+  using Traits =
+      CommandTraits<OnAccount<&MoveHome::subject>, ByNoUser, Idempotent, Issuer::kOperator>;
 };
 
 // At the home of the name's partition: nobody else gets this name until its claim has ended.
@@ -240,6 +292,8 @@ struct ReserveHandle {
   Uin partition;  // PartitionOfHandle()
   Uin owner;
   std::string name;
+  using Traits = CommandTraits<OnHandlePartition<&ReserveHandle::partition>,
+                               ByUser<&ReserveHandle::owner>, Idempotent, Issuer::kClient>;
 };
 // At the owner's home: from then on the name is its own. Answer: changed; false when it was
 // already. kRefused when the claim has ended.
@@ -248,6 +302,8 @@ struct TakeHandle {
   std::string name;
   uint64_t claim = 0;
   uint64_t proof = 0;  // that the claim was given out; gateways make and check it
+  using Traits = CommandTraits<OnAccount<&TakeHandle::user>, ByUser<&TakeHandle::user>, Idempotent,
+                               Issuer::kClient>;
 };
 // At the owner's home. For some time only `heir` may claim it, or who had it when that is 0. Of a
 // name that was lost: the user knows. Answer: changed.
@@ -256,6 +312,8 @@ struct ReleaseHandle {
   std::string name;
   Uin heir = {};
   ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&ReleaseHandle::user>, ByUser<&ReleaseHandle::user>,
+                               OncePerKey<&ReleaseHandle::once>, Issuer::kClient>;
 };
 
 // At the home of a user or group: what is to become of a row that a dead region had changed, too
@@ -267,16 +325,20 @@ struct ResolveConflict {
   uint32_t takeover = 0;  // of the conflict
   Stamp stamp = {};       // that the old value has, or had when it was looked at
   bool keep_old = false;
+  using Traits =
+      CommandTraits<OnAccount<&ResolveConflict::user>, ByNoUser, Idempotent, Issuer::kOperator>;
 };
 
 // An operator's order of a whole region, at whatever region. Answer: changed. kRefused when another
 // one was given meanwhile.
 struct OrderRegion {
   RegionState state;
+  using Traits = CommandTraits<OnRegion, ByNoUser, Idempotent, Issuer::kOperator>;
 };
 // A record of the journal, new or changed. Answer: number.
 struct WriteJournal {
   JournalRecord record;
+  using Traits = CommandTraits<OnRegion, ByNoUser, Idempotent, Issuer::kOperator>;
 };
 
 // What changes what belongs to one user or group, at its home.
@@ -294,6 +356,9 @@ using Command =
                  AddMember, RemoveMember, TransferGroup, MarkRead, PutRecord, DeleteRecord,
                  MoveHome, OrderRegion, WriteJournal, AllocateIds, ReserveHandle, TakeHandle,
                  ReleaseHandle, ResolveConflict>;
+static_assert(kAllCommandsDeclared<Command> && kAllCommandsDeclared<ChangeCommand>,
+              "Every command must declare its Traits: see command_traits.h.");
+Issuer IssuerOf(const Command& command);
 
 struct CommandResult {
   Status status;
