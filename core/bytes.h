@@ -35,4 +35,8 @@ class SharedBytes {
   std::string_view view_;
 };
 
+// Who sent a message to a RouterSocket; opaque, small, stable while the peer's connection lives. A
+// peer that connected again is another one.
+using PeerId = std::string;
+
 }  // namespace homeport::core

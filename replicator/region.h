@@ -30,7 +30,7 @@
 #include "core/config/config.h"
 #include "core/messaging/entries/entry.h"
 #include "core/messaging/evaluate/evaluator.h"
-#include "core/messaging/model/commands.h"
+#include "core/messaging/values/commands.h"
 #include "core/store/store.h"
 #include "core/time.h"
 #include "quorum_queue/protocol/grants.h"

@@ -10,6 +10,7 @@
 #include "cli/common/region_orders.h"
 #include "cli/common/verbs.h"
 #include "cli/local/up_state.h"
+#include "core/messaging/model/operations.h"
 
 namespace homeport::cli {
 namespace {

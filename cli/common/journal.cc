@@ -11,6 +11,7 @@
 #include "cli/common/who_moves.h"
 #include "core/io/clock.h"
 #include "core/io/files.h"
+#include "core/messaging/model/operations.h"
 #include "core/version.h"
 
 namespace homeport::cli {

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "core/messaging/model/operations.h"
 #include "router/directory/region_states.h"
 
 namespace homeport::cli {

@@ -8,6 +8,7 @@
 
 #include "cli/common/region_orders.h"
 #include "cli/failover/dead_region.h"
+#include "core/messaging/model/operations.h"
 #include "daemon/coordination/region_takeovers.h"
 
 namespace homeport::cli {

@@ -17,6 +17,7 @@
 #include "cli/common/http_get.h"
 #include "cli/local/make_cluster.h"
 #include "core/io/log.h"
+#include "core/os/http.h"
 #include "daemon/bootstrap/bootstrap.h"
 #include "daemon/region/region_directory.h"
 
@@ -324,7 +325,8 @@ Status Supervisor::LookWhetherReady() {
     if (child.ready || !IsWaitedFor(child)) continue;
     child.ready = std::all_of(child.http.begin(), child.http.end(), [](const std::string& address) {
       const auto answer = HttpGet(address, "/readyz", kProbeTimeout);
-      return answer.ok() && (answer->code == 200 || answer->body.starts_with(kRecoveringWord));
+      return answer.ok() &&
+             (answer->code == 200 || answer->body.starts_with(core::kRecoveringWord));
     });
     if (!child.ready && Clock::now() - begun_ > options_.ready_timeout) {
       const auto answer = HttpGet(child.http[0], "/readyz", kProbeTimeout);

@@ -23,10 +23,6 @@
 
 namespace homeport::cli {
 
-// How a replica's /readyz begins while it is being restored: it may take hours, and the cluster
-// does not wait for it.
-inline constexpr std::string_view kRecoveringWord = "recovering";
-
 // A program that lies beside this one.
 std::string ProgramPath(const std::string& program);
 

@@ -1,5 +1,5 @@
 // ClusterConfig: what every process of a cluster must know, read from one TOML file
-// (docs/operations.md).
+// (docs/configuration.md).
 //
 // The file is made by `homeport init` or `homeport up`. Errors name the file, the key and what was
 // expected.

@@ -53,10 +53,6 @@ struct Pollable {
   bool worth_asking() const { return !polled || has_loop || may_have; }
 };
 
-// Who sent a message to a RouterSocket; opaque, small, stable while the peer's connection lives. A
-// peer that connected again is another one.
-using PeerId = std::string;
-
 class RouterSocket {
  public:
   // `endpoint`: "tcp://127.0.0.1:7101", a host name of this machine, or "*"; port 0 for any free

@@ -4,12 +4,17 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include <prometheus/registry.h>
 
 #include "core/status.h"
 
 namespace homeport::core {
+
+// How a replica's /readyz begins while it is being restored: it may take hours, and the cluster
+// does not wait for it.
+inline constexpr std::string_view kRecoveringWord = "recovering";
 
 struct Health {
   bool ok = true;

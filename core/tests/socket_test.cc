@@ -336,7 +336,7 @@ TEST(WakeupTest, IsReadableFromAnyWakeUntilTheNextDrain) {
 TEST_F(SocketTest, HostNamesAreLookedUp) {
   addrinfo* found = nullptr;
   if (getaddrinfo("localhost", nullptr, nullptr, &found) != 0) {
-    GTEST_SKIP() << "this machine does not know the name localhost";
+    GTEST_SKIP() << "Optional: this machine does not know the name localhost";
   }
   freeaddrinfo(found);
   const auto router = Bind("tcp://localhost:0");

@@ -16,6 +16,7 @@
 #include "core/io/log.h"
 #include "core/io/wakeup.h"
 #include "core/messaging/model/keys.h"
+#include "core/messaging/model/rows.h"
 #include "core/net/zmtp_router.h"
 #include "core/os/http.h"
 #include "core/store/buffered_store.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/config/config.h"
-#include "core/messaging/query/snapshot.h"
+#include "core/messaging/values/snapshot.h"
 #include "core/net/socket.h"
 #include "core/time.h"
 #include "replicator/takeover_events.h"

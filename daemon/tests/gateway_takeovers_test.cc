@@ -2,6 +2,7 @@
 // docs/takeover.md.
 #include "core/messaging/entries/takeovers.h"
 #include "core/messaging/model/keys.h"
+#include "core/messaging/model/operations.h"
 #include "core/messaging/model/rows.h"
 #include "daemon/coordination/region_takeovers.h"
 #include "router/directory/directory.h"

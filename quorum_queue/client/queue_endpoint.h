@@ -11,9 +11,11 @@
 
 #include "core/net/socket.h"
 #include "core/status.h"
+#include "core/time.h"
 #include "quorum_queue/protocol/codec.h"
+#include "quorum_queue/protocol/grants.h"
 #include "quorum_queue/protocol/messages.h"
-#include "quorum_queue/stream/writer.h"
+#include "quorum_queue/protocol/replica_slot.h"
 
 namespace homeport::quorum_queue {
 

@@ -27,8 +27,9 @@
 
 #include "core/time.h"
 #include "quorum_queue/protocol/grants.h"
+#include "quorum_queue/protocol/messages.h"
+#include "quorum_queue/protocol/replica_slot.h"
 #include "quorum_queue/repair/disk_life.h"
-#include "quorum_queue/stream/writer.h"
 
 namespace homeport::quorum_queue {
 

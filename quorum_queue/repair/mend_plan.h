@@ -12,8 +12,11 @@
 #include <optional>
 #include <vector>
 
+#include "core/time.h"
+#include "quorum_queue/protocol/grants.h"
+#include "quorum_queue/protocol/messages.h"
+#include "quorum_queue/protocol/replica_slot.h"
 #include "quorum_queue/repair/held_runs.h"
-#include "quorum_queue/stream/writer.h"
 
 namespace homeport::quorum_queue {
 

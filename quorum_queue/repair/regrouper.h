@@ -34,8 +34,11 @@
 
 #include "core/status.h"
 #include "core/time.h"
+#include "quorum_queue/protocol/grants.h"
+#include "quorum_queue/protocol/group_orders.h"
+#include "quorum_queue/protocol/messages.h"
+#include "quorum_queue/protocol/replica_slot.h"
 #include "quorum_queue/repair/retire.h"
-#include "quorum_queue/stream/writer.h"
 
 namespace homeport::quorum_queue {
 
@@ -50,20 +53,10 @@ struct RegrouperOptions {
   core::Duration look_every = std::chrono::seconds(1);
 };
 
-using Endpoints = std::array<std::string, 3>;
 inline constexpr uint16_t kNewcomers = 0;  // no group's id
 
 // ---- events
 
-struct AddGroupOrder {
-  uint64_t ticket = 0;
-  GroupId id = GroupId(0);  // the next one
-  Endpoints endpoints;
-};
-struct DrainGroupOrder {
-  uint64_t ticket = 0;
-  GroupId id = GroupId(0);
-};
 // The record as it is now, and where the replicas of its groups are. Ends what is under way.
 struct RegrouperGroups {
   std::vector<Group> groups;
@@ -107,12 +100,6 @@ struct ChangeRecord {
   std::optional<GroupId> drain;
   std::optional<GroupId> remove;
   std::vector<Group> seen;  // of a removal
-};
-struct OrderDone {
-  uint64_t ticket = 0;
-  core::Status status;
-  GroupId group = GroupId(0);
-  bool changed = false;  // false: it was so already
 };
 using RegrouperEffect = std::variant<RegrouperSend, ConnectNewcomers, ChangeRecord, OrderDone>;
 

@@ -28,7 +28,9 @@
 #include <vector>
 
 #include "core/time.h"
-#include "quorum_queue/stream/writer.h"
+#include "quorum_queue/protocol/grants.h"
+#include "quorum_queue/protocol/messages.h"
+#include "quorum_queue/protocol/replica_slot.h"
 
 namespace homeport::quorum_queue {
 

@@ -23,7 +23,7 @@
 #include "core/bytes.h"
 #include "core/status.h"
 #include "core/time.h"
-#include "quorum_queue/replica/entry_index.h"
+#include "quorum_queue/protocol/messages.h"
 #include "quorum_queue/storage/segment_format.h"
 
 namespace homeport::quorum_queue {

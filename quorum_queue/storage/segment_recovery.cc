@@ -85,7 +85,7 @@ class File {
       if (wrote < 0 && errno == EINTR) continue;
       if (wrote <= 0) return IoError("write", path_);
       offset += static_cast<uint64_t>(wrote);
-      zeros.resize(zeros.size() - static_cast<size_t>(wrote));
+      zeros.erase(0, static_cast<size_t>(wrote));
     }
     return Status::Ok();
   }

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "core/format.h"
-#include "core/messaging/query/reading_order.h"
+#include "core/messaging/values/reading_order.h"
 #include "replicator/tests/world.h"
 
 namespace homeport::replicator {

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "core/messaging/model/commands.h"
+#include "core/messaging/values/commands.h"
 #include "replicator/tests/chat.h"
 #include "replicator/tests/world.h"
 

@@ -16,9 +16,9 @@
 
 #include "core/messaging/entries/entry.h"
 #include "core/messaging/entries/takeovers.h"
-#include "core/messaging/model/commands.h"
 #include "core/messaging/model/messaging.capnp.h"
 #include "core/messaging/model/rows.h"
+#include "core/messaging/values/commands.h"
 
 namespace homeport::replicator {
 

@@ -8,8 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "router/directory/directory.h"
-#include "router/directory/local_reads.h"
+#include "router/wire/account_names.h"
 
 namespace homeport::router {
 
@@ -295,8 +294,8 @@ bool Matches(std::string_view pattern, std::string_view path,
 // The id under which a command is executed once, where it has one and the client gave one.
 template <class Request>
 void TakeOnce(ApiArgs& args, Request* request) {
-  if constexpr (requires { request->once; }) {
-    request->once = ClientMessageId(args.TakeId("client_message_id", 0));
+  if constexpr (core::KeyedCommand<Request>) {
+    core::IdempotencyKeyOf(*request) = ClientMessageId(args.TakeId("client_message_id", 0));
   }
 }
 void TakeOnce(ApiArgs& args, core::ChangeCommand* change) {

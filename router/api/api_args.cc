@@ -8,7 +8,7 @@
 
 #include "core/check.h"
 #include "core/text.h"
-#include "router/directory/directory.h"
+#include "router/wire/account_names.h"
 
 namespace homeport::router {
 

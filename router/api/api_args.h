@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/messaging/model/commands.h"
-#include "core/messaging/query/snapshot.h"
+#include "core/messaging/values/commands.h"
+#include "core/messaging/values/snapshot.h"
 #include "core/status.h"
 #include "router/wire/views.h"
 

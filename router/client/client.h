@@ -19,11 +19,11 @@
 #include <string>
 #include <vector>
 
-#include "core/messaging/entries/entry.h"
-#include "core/messaging/model/commands.h"
-#include "core/messaging/model/handles.h"
-#include "core/messaging/query/queries.h"
-#include "core/messaging/query/sync.h"
+#include "core/messaging/values/commands.h"
+#include "core/messaging/values/handle.h"
+#include "core/messaging/values/record.h"
+#include "core/messaging/values/sync_page.h"
+#include "core/messaging/values/table_digest.h"
 #include "core/status.h"
 #include "core/time.h"
 #include "router/wire/new_account.h"

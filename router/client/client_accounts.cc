@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "router/client/client_impl.h"
-#include "router/directory/directory.h"
+#include "router/wire/account_names.h"
 
 namespace homeport::router {
 

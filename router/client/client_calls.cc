@@ -4,8 +4,7 @@
 #include <set>
 
 #include "router/client/client_impl.h"
-#include "router/directory/directory.h"
-#include "router/directory/local_reads.h"
+#include "router/wire/account_names.h"
 
 namespace homeport::router {
 
@@ -57,9 +56,10 @@ ClientMessageId ClientImpl::NewClientMessageId() {
 
 core::ChangeCommand ClientImpl::Once(core::ChangeCommand command) {
   std::visit(
-      [&](auto& one) {
-        if constexpr (requires { one.once; }) {
-          if (one.once == ClientMessageId()) one.once = NewClientMessageId();
+      [&]<class One>(One& one) {
+        if constexpr (core::KeyedCommand<One>) {
+          ClientMessageId& key = core::IdempotencyKeyOf(one);
+          if (key == ClientMessageId()) key = NewClientMessageId();
         }
       },
       command);

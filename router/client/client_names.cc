@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
 #include "router/client/client_impl.h"
-#include "router/directory/directory.h"
+#include "router/wire/account_names.h"
 
 namespace homeport::router {
 

@@ -15,7 +15,7 @@
 #include <tuple>
 
 #include "core/ids.h"
-#include "core/messaging/query/sync.h"
+#include "core/messaging/values/sync_page.h"
 
 namespace homeport::router {
 

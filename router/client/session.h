@@ -25,7 +25,7 @@
 #include <memory>
 #include <string>
 
-#include "core/messaging/query/sync.h"
+#include "core/messaging/values/sync_page.h"
 #include "router/client/client.h"
 #include "router/client/seen_messages.h"
 

@@ -15,27 +15,6 @@ using core::Incarnation;
 using core::Status;
 using core::Uin;
 
-Incarnation NamePartitionHome(std::string_view name, uint16_t shards,
-                              std::vector<Incarnation> incarnations) {
-  CHECK(!incarnations.empty(), "a cluster has a region");
-  std::sort(incarnations.begin(), incarnations.end());
-  // A name's partition stays where it is when a region is added: its number stands after a gap.
-  size_t made_with = 1;
-  while (made_with < incarnations.size() &&
-         incarnations[made_with] == incarnations[made_with - 1] + 1) {
-    ++made_with;
-  }
-  return incarnations[core::ShardOfName(name, shards).value() % made_with];
-}
-
-Incarnation NamePartitionHome(std::string_view name, const core::ClusterConfig& config) {
-  std::vector<Incarnation> incarnations;
-  for (const core::RegionConfig& region : config.regions) {
-    incarnations.push_back(region.incarnation);
-  }
-  return NamePartitionHome(name, config.shards, std::move(incarnations));
-}
-
 Directory::Directory(const core::ClusterConfig* config, Incarnation self,
                      const core::StoreView* store, const RegionStates* states)
     : config_(config), self_(self), store_(store), states_(states) {}
@@ -106,20 +85,6 @@ Status Directory::Moved(const std::string& what, const HomeOf& home) const {
   return Status::Moved(home.home, home.epoch,
                        fmt::format("{} is homed in {}, not in {}: ask there", what,
                                    RegionName(home.home), RegionName(self_)));
-}
-
-std::string Quoted(std::string_view name) {
-  constexpr size_t kShown = 64;
-  std::string quoted = "'";
-  for (const char c : name.substr(0, kShown)) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x20 || byte == 0x7f) {
-      quoted += fmt::format("\\x{:02x}", byte);
-    } else {
-      quoted += c;
-    }
-  }
-  return quoted + (name.size() > kShown ? "...'" : "'");
 }
 
 }  // namespace homeport::router

@@ -11,19 +11,13 @@
 #include <vector>
 
 #include "core/config/config.h"
-#include "core/messaging/model/account.h"
-#include "core/messaging/model/commands.h"
+#include "core/messaging/values/account.h"
+#include "core/messaging/values/commands.h"
 #include "core/store/store.h"
 #include "router/directory/region_states.h"
+#include "router/wire/account_names.h"
 
 namespace homeport::router {
-
-// The home of a name's partition: one of the regions that the cluster was made with. Their
-// incarnations follow one another; those that came later stand after a gap (docs/bootstrap.md).
-// REQUIRES: incarnations is not empty.
-core::Incarnation NamePartitionHome(std::string_view name, uint16_t shards,
-                                    std::vector<core::Incarnation> incarnations);
-core::Incarnation NamePartitionHome(std::string_view name, const core::ClusterConfig& config);
 
 class Directory {
  public:
@@ -52,8 +46,5 @@ class Directory {
   const core::StoreView* store_;
   const RegionStates* states_;
 };
-
-// Name, escaped and shortened so that it can stand in a sentence: it may be any bytes.
-std::string Quoted(std::string_view name);
 
 }  // namespace homeport::router

@@ -8,6 +8,7 @@
 #include "core/messaging/model/handles.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/query/queries.h"
+#include "core/messaging/query/records.h"
 
 namespace homeport::router {
 

@@ -13,7 +13,6 @@
 
 namespace homeport::router {
 
-inline constexpr uint32_t kListLimitMax = 1000;
 // Members counted for one answer, over all its groups; past that a count stays lower than the
 // truth.
 inline constexpr size_t kMembersCountedMax = 100000;

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "core/messaging/model/operations.h"
+
 namespace homeport::router {
 
 using core::Incarnation;

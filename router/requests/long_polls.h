@@ -20,9 +20,6 @@
 
 namespace homeport::router {
 
-// A client's connection, given by the driver.
-using ClientPeer = core::StrongInt<struct ClientPeerTag, uint64_t>;
-
 struct LongPoll {
   ClientPeer peer;
   uint64_t number = 0;

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "core/config/config.h"
-#include "core/messaging/query/snapshot.h"
+#include "core/messaging/values/snapshot.h"
 #include "core/status.h"
 #include "core/time.h"
 #include "router/requests/long_polls.h"

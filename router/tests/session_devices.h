@@ -15,7 +15,7 @@
 
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/user_rows.h"
-#include "core/messaging/query/snapshot.h"
+#include "core/messaging/values/snapshot.h"
 #include "replicator/tests/chat.h"
 #include "replicator/tests/received.h"
 #include "router/client/client_impl.h"

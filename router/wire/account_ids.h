@@ -11,7 +11,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/messaging/model/commands.h"
+#include "core/messaging/values/commands.h"
 #include "core/time.h"
 #include "router/wire/id_source.h"
 

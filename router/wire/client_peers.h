@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/net/socket.h"
-#include "router/requests/long_polls.h"
+#include "core/bytes.h"
+#include "router/wire/wire.h"
 
 namespace homeport::router {
 

@@ -12,7 +12,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/messaging/model/commands.h"
+#include "core/messaging/values/commands.h"
 #include "core/time.h"
 #include "router/wire/views.h"
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "core/messaging/model/commands.h"
+#include "core/messaging/values/commands.h"
 
 namespace homeport::router {
 

@@ -11,8 +11,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/messaging/query/snapshot.h"
-#include "core/net/socket.h"
+#include "core/bytes.h"
+#include "core/messaging/values/snapshot.h"
 #include "router/wire/client_peers.h"
 
 namespace homeport::router {

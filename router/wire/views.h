@@ -8,13 +8,12 @@
 #include <vector>
 
 #include "core/ids.h"
-#include "core/messaging/entries/takeovers.h"
-#include "core/messaging/failover/conflicts.h"
-#include "core/messaging/model/account.h"
-#include "core/messaging/model/operations.h"
-#include "core/messaging/query/queries.h"
-#include "core/messaging/query/records.h"
-#include "core/messaging/query/sync.h"
+#include "core/messaging/values/account.h"
+#include "core/messaging/values/admin.h"
+#include "core/messaging/values/conflict.h"
+#include "core/messaging/values/record.h"
+#include "core/messaging/values/sync_page.h"
+#include "core/messaging/values/takeover.h"
 
 namespace homeport::router {
 

@@ -12,9 +12,9 @@
 #include <variant>
 #include <vector>
 
-#include "core/messaging/entries/entry.h"
-#include "core/messaging/model/commands.h"
-#include "core/messaging/model/handles.h"
+#include "core/messaging/values/commands.h"
+#include "core/messaging/values/handle.h"
+#include "core/messaging/values/table_digest.h"
 #include "core/status.h"
 #include "router/wire/views.h"
 
@@ -23,33 +23,44 @@ namespace homeport::router {
 inline constexpr uint16_t kClientVersion = 1;
 inline constexpr uint64_t kRequestBytesMax = 256 << 10;
 inline constexpr uint64_t kResponseBytesMax = 64 << 20;
+inline constexpr uint32_t kListLimitMax = 1000;  // Accounts or members in one page.
+
+// A client's connection, given by the driver.
+using ClientPeer = core::StrongInt<struct ClientPeerTag, uint64_t>;
 
 // ---- requests; commands are core's own
 
-struct HelloRequest {};
+struct HelloRequest {
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
+};
 struct ResolveRequest {
   core::AccountKind kind = core::AccountKind::kUser;
   std::string name;
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
 struct AwaitSequencedRequest {
   core::Uin group;
   core::Uin sender;
   core::ClientMessageId client_message;
   uint32_t wait_ms = 0;
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
 struct ShowRequest {
   core::Uin uin;
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
 struct ListRequest {
   core::AccountKind kind = core::AccountKind::kUser;
   core::ShardId shard;
   core::Uin after;
   uint32_t limit = 0;
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
 struct MembersRequest {
   core::Uin group;
   core::Uin after;
   uint32_t limit = 0;
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
 struct SyncRequest {
   core::Uin user;
@@ -58,10 +69,14 @@ struct SyncRequest {
   uint32_t bytes_max = 0;
   uint32_t wait_ms = 0;
   core::DeviceNumber device{};  // 0: no device
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
-struct StatusRequest {};
+struct StatusRequest {
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
+};
 struct DigestRequest {
   core::ShardId shard;
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
 // Held until a sync with this snapshot would bring something. One per device but device 0: a newer
 // one replaces it.
@@ -75,9 +90,12 @@ struct AwaitNewsRequest {
   // The client itself brings the snapshot, so it has kept what that covers. Older clients do not
   // say it: it counts as said by whoever is no front or relay.
   bool acknowledges = false;
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
 // Forgets the held request that has this number. The only one that is not answered.
-struct CancelRequest {};
+struct CancelRequest {
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
+};
 // What changed of a user's records in one table, as a sync of its own.
 struct RecordsRequest {
   core::Uin user;
@@ -86,18 +104,24 @@ struct RecordsRequest {
   uint32_t items_max = 0;
   uint32_t bytes_max = 0;
   uint32_t wait_ms = 0;
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
 // Of the region's queue (docs/quorum_queue.md, "Groups").
-struct QueueGroupsRequest {};
+struct QueueGroupsRequest {
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
+};
 struct AddQueueGroupRequest {
   uint32_t group = 0;                    // its number, the next one
   std::array<std::string, 3> endpoints;  // of its replicas
+  static constexpr core::Issuer kIssuer = core::Issuer::kOperator;
 };
 struct DrainQueueGroupRequest {
   uint32_t group = 0;
+  static constexpr core::Issuer kIssuer = core::Issuer::kOperator;
 };
 struct JournalRequest {
   core::JournalPlace after;
+  static constexpr core::Issuer kIssuer = core::Issuer::kOperator;
 };
 // One record of a team's table.
 struct ReadRecordRequest {
@@ -106,25 +130,30 @@ struct ReadRecordRequest {
   std::string key;
   ReadLevel level = ReadLevel::kLatest;
   core::Stamp at_least = {};  // kCritical
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
 // A name that is unique in the cluster. Latest: at the home of its partition; else any copy.
 struct FindHandleRequest {
   std::string name;
   bool latest = false;
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
 // All those of a user or group. Latest: at its home.
 struct HandlesOfRequest {
   core::Uin owner;
   bool latest = false;
+  static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
 // Of another region in a takeover (docs/takeover.md): what the relay log has from this entry on.
 struct RelayEntriesRequest {
   core::StreamId stream;
   core::Seq from;
+  static constexpr core::Issuer kIssuer = core::Issuer::kOperator;
 };
 // What dead regions had written of rows that were changed elsewhere since (docs/return.md).
 struct ConflictsRequest {
   core::ConflictPlace after;
+  static constexpr core::Issuer kIssuer = core::Issuer::kOperator;
 };
 // A ReserveHandle is sent without its partition: the gateway knows how many there are.
 using RequestBody =

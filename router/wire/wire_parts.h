@@ -8,7 +8,7 @@
 
 #include "core/codec.h"
 #include "core/config/config.h"
-#include "core/messaging/model/commands.h"
+#include "core/messaging/values/commands.h"
 #include "router/wire/client.capnp.h"
 #include "router/wire/wire.h"
 

@@ -1,6 +1,7 @@
 #include <string>
 #include <utility>
 
+#include "core/messaging/model/operations.h"
 #include "router/wire/wire_parts.h"
 
 namespace homeport::router {

@@ -2,6 +2,10 @@
 #include <string>
 #include <utility>
 
+#include "core/messaging/model/conflict_codec.h"
+#include "core/messaging/model/handles.h"
+#include "core/messaging/model/operations.h"
+#include "core/messaging/model/takeover_codec.h"
 #include "router/wire/wire_parts.h"
 
 namespace homeport::router {

@@ -17,7 +17,7 @@
 #include "core/messaging/model/user_rows.h"
 #include "core/messaging/query/queries.h"
 #include "core/messaging/query/records.h"
-#include "core/messaging/query/snapshot.h"
+#include "core/messaging/values/snapshot.h"
 #include "core/store/memory_store.h"
 #include "tests/fuzz/target.h"
 

@@ -310,7 +310,8 @@ TEST_F(RelayTest, CarriesThousandsOfConnections) {
   constexpr size_t kConnections = 2000;
   rlimit limit{};
   ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &limit), 0);
-  if (limit.rlim_max < 5 * kConnections) GTEST_SKIP() << "too few descriptors allowed here";
+  if (limit.rlim_max < 5 * kConnections)
+    GTEST_SKIP() << "Optional: too few descriptors allowed here";
   limit.rlim_cur = limit.rlim_max;
   ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &limit), 0);
   Box box({milliseconds(5), milliseconds(5), 100'000'000}, target());

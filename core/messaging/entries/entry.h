@@ -11,7 +11,8 @@
 #include "core/ids.h"
 #include "core/messaging/entries/report.h"
 #include "core/messaging/entries/takeovers.h"
-#include "core/messaging/model/account.h"
+#include "core/messaging/values/account.h"
+#include "core/messaging/values/table_digest.h"
 #include "core/status.h"
 #include "core/store/store.h"
 #include "core/time.h"
@@ -116,14 +117,6 @@ Cursor ReadCursor(const StoreView& store, Incarnation role, StreamId source, Sha
 // The cursor's seq: the stream was applied at least up to there when the shard consumed from it.
 Seq ConsumedSeq(const StoreView& store, Incarnation role, StreamId source, ShardId shard);
 
-// XXH3-64 over keys and values of one table of one shard, and its row count: equal in all regions
-// that applied the same entries.
-struct TableDigest {
-  ShardId shard;
-  std::string table;  // "account", "name", ...
-  uint64_t rows = 0;
-  uint64_t digest = 0;
-};
 std::vector<TableDigest> DigestShard(const StoreView& store, ShardId shard);
 
 }  // namespace homeport::core

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "core/messaging/entries/tail.h"
-#include "core/messaging/model/contact.h"
 #include "core/messaging/model/handles.h"
 #include "core/messaging/model/row_codec.h"
 #include "core/messaging/model/rows.h"
+#include "core/messaging/values/contact.h"
 
 namespace homeport::core {
 

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "core/messaging/evaluate/evaluator_impl.h"
+#include "core/messaging/model/operations.h"
 #include "core/text.h"
 
 namespace homeport::core {

@@ -19,7 +19,7 @@
 
 #include "core/config/options.h"
 #include "core/messaging/entries/entry.h"
-#include "core/messaging/model/commands.h"
+#include "core/messaging/values/commands.h"
 #include "core/status.h"
 #include "core/store/store.h"
 

@@ -9,22 +9,12 @@
 #include <vector>
 
 #include "core/ids.h"
+#include "core/messaging/model/conflict_codec.h"
 #include "core/messaging/model/rows.h"
+#include "core/messaging/values/conflict.h"
 #include "core/store/store.h"
 
 namespace homeport::core {
-
-// What the dead region had.
-struct Conflict {
-  uint32_t takeover = 0;      // in which it died
-  int64_t written_at_ms = 0;  // by it
-  bool deleted = false;
-  std::string value;
-  Stamp stamp;
-  bool operator==(const Conflict&) const = default;
-};
-std::string EncodeConflict(const Conflict& conflict);
-std::optional<Conflict> DecodeConflict(std::string_view bytes);
 
 // That a row of a tail was looked at: it comes again when an heir of the heir reads what that one
 // had sent on.
@@ -37,22 +27,8 @@ struct Taken {
 std::string EncodeTaken(const Taken& taken);
 std::optional<Taken> DecodeTaken(std::string_view bytes);
 
-struct ListedConflict {
-  Uin owner;
-  std::string row;  // its whole key (keys.h)
-  Conflict old;
-  std::optional<Row> now;  // as this store has it
-};
-std::string EncodeListedConflict(const ListedConflict& conflict);
-std::optional<ListedConflict> DecodeListedConflict(std::string_view bytes);
-
 // Those after `after`, of all shards, at most `max`; of the last shard they are the last when there
 // are fewer. *next: where the following page begins after; empty: there is none.
-struct ConflictPlace {
-  ShardId shard;
-  std::string key;  // of the conflict's own row; empty: the shard's first
-  bool operator==(const ConflictPlace&) const = default;
-};
 inline constexpr size_t kConflictPageMax = 100;
 inline constexpr uint64_t kConflictPageBytesMax = 512 << 10;
 std::vector<ListedConflict> ListConflicts(const StoreView& store, uint16_t shards,

@@ -57,7 +57,7 @@
 #include <string_view>
 
 #include "core/ids.h"
-#include "core/messaging/model/commands.h"
+#include "core/messaging/values/commands.h"
 
 namespace homeport::core {
 

@@ -9,10 +9,10 @@
 
 #include "core/codec.h"
 #include "core/config/config.h"
-#include "core/messaging/model/commands.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/row_codec.h"
 #include "core/messaging/model/rows.h"
+#include "core/messaging/values/commands.h"
 #include "core/text.h"
 
 namespace homeport::core {
@@ -41,16 +41,6 @@ void AddCounts(const JournalRecord& other, JournalRecord* record) {
 
 std::string_view OrderName(RegionOrder order) {
   return kOrderNames[static_cast<size_t>(order)];
-}
-
-bool RegionState::SameOrder(const RegionState& other) const {
-  return std::tie(region, order, on, number, by, at_ms, to) ==
-         std::tie(other.region, other.order, other.on, other.number, other.by, other.at_ms,
-                  other.to);
-}
-
-bool RegionState::IsBefore(const RegionState& other) const {
-  return std::tie(number, writer) < std::tie(other.number, other.writer);
 }
 
 Status CheckRegionState(const RegionState& state) {

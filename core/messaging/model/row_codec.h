@@ -5,16 +5,16 @@
 #include <string_view>
 
 #include "core/codec.h"
-#include "core/messaging/model/contact.h"
 #include "core/messaging/model/rows.h"
 #include "core/messaging/model/user_rows.h"
+#include "core/messaging/values/contact.h"
 
 namespace homeport::core {
 
 // Decodes one value of a known version; nullopt when the bytes are none.
 template <class Root, class Value, class Read>
 std::optional<Value> DecodeValue(std::string_view bytes, Read&& read) {
-  Value value;
+  Value value{};
   const Status status = Decode<Root>(bytes, [&](auto reader) -> Status {
     if (reader.getVersion() != kRowVersion) return Status::BadRequest("unknown row version");
     return read(reader, &value);

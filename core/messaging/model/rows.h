@@ -11,8 +11,10 @@
 #include <vector>
 
 #include "core/ids.h"
-#include "core/messaging/model/account.h"
 #include "core/messaging/model/messaging.capnp.h"
+#include "core/messaging/values/account.h"
+#include "core/messaging/values/row.h"
+#include "core/messaging/values/sync_page.h"
 #include "core/store/store.h"
 
 namespace homeport::core {
@@ -20,12 +22,6 @@ namespace homeport::core {
 inline constexpr uint16_t kRowVersion = 1;    // of every value below
 inline constexpr uint16_t kEntryVersion = 1;  // of wire::Entry
 
-// What is stored for a key of every replicated table but inbox.
-struct Row {
-  Stamp stamp;
-  bool deleted = false;  // a tombstone: absent to whoever reads, but its stamp still counts
-  std::string value;
-};
 std::string EncodeRow(const Stamp& stamp, bool deleted, std::string_view value);
 std::optional<Row> DecodeRow(std::string_view bytes);
 std::optional<Stamp> StampOfRow(std::string_view bytes);
@@ -66,24 +62,6 @@ struct Message {
 void FillMessage(const Message& message, wire::Message::Builder builder);
 Message ReadMessage(wire::Message::Reader reader);
 
-enum class GroupEventKind : uint8_t {
-  kNone = 0,
-  kCreated = 1,  // text: the title
-  kRenamed = 2,  // text: the title
-  kJoined = 3,
-  kLeft = 4,
-  kAdded = 5,        // the subject
-  kRemoved = 6,      // the subject
-  kTransferred = 7,  // to the subject
-  kClosed = 8,
-  kOpened = 9,
-};
-struct GroupEvent {
-  GroupEventKind kind = GroupEventKind::kNone;
-  Uin subject;
-  std::string text;
-  bool operator==(const GroupEvent&) const = default;
-};
 struct GroupMessage {
   uint64_t group_seq = 0;
   Message message;  // of an event: who did it, and when

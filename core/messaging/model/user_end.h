@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/messaging/model/account.h"
 #include "core/messaging/model/user_rows.h"
+#include "core/messaging/values/account.h"
 #include "core/store/store.h"
 
 namespace homeport::core {

@@ -11,7 +11,8 @@
 #include <vector>
 
 #include "core/ids.h"
-#include "core/messaging/model/contact.h"
+#include "core/messaging/values/contact.h"
+#include "core/messaging/values/sync_page.h"
 #include "core/store/store.h"
 
 namespace homeport::core {
@@ -51,34 +52,12 @@ struct StoredCounters {
 };
 StoredCounters ReadCounters(const StoreView& store, ShardId shard, Uin owner);
 
-struct Device {
-  uint64_t install = 0;  // a random number that the client made once
-  std::string name;
-  int64_t registered_at_ms = 0;
-  bool operator==(const Device&) const = default;
-};
 std::string EncodeDevice(const Device& device);
 std::optional<Device> DecodeDevice(std::string_view bytes);
 
 std::string EncodeContact(const Contact& contact);
 std::optional<Contact> DecodeContact(std::string_view bytes);
 
-// How far somebody read, or was delivered, in one conversation: a place in the reader's inbox, by
-// which marks are compared, and what lies there, or the message that overtook it.
-struct Mark {
-  Stamp at;                // version 0: nothing yet
-  MessageId message;       // one to one; 0: it is not known any more
-  uint64_t group_seq = 0;  // of a group
-  bool operator==(const Mark&) const = default;
-};
-// A user's conversation with another user, or in a group. The peer's marks are of what the user
-// sent.
-struct Conversation {
-  Mark read;
-  Mark peers_read;
-  Mark peers_delivered;
-  bool operator==(const Conversation&) const = default;
-};
 std::string EncodeConversation(const Conversation& conversation);
 std::optional<Conversation> DecodeConversation(std::string_view bytes);
 

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/messaging/model/account.h"
-#include "core/messaging/model/commands.h"
+#include "core/messaging/values/account.h"
+#include "core/messaging/values/commands.h"
 #include "core/store/store.h"
 
 namespace homeport::core {

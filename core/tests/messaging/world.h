@@ -14,9 +14,9 @@
 #include "core/config/config.h"
 #include "core/messaging/entries/entry.h"
 #include "core/messaging/evaluate/evaluator.h"
-#include "core/messaging/model/commands.h"
 #include "core/messaging/query/queries.h"
 #include "core/messaging/query/sync.h"
+#include "core/messaging/values/commands.h"
 #include "core/store/memory_store.h"
 
 namespace homeport::core {

@@ -73,7 +73,7 @@ class LongInbox : public core::StoreView {
 };
 
 TEST(FirstSyncTest, AMillionMessagesTakeBoundedMemoryOnBothSides) {
-  if (HeapBytes() == 0) GTEST_SKIP() << "the heap is not glibc's, as under a sanitizer";
+  if (HeapBytes() == 0) GTEST_SKIP() << "Optional: the heap is not glibc's, as under a sanitizer";
   std::optional<LongInbox> inbox;
   FakeCluster cluster;
   const auto client = cluster.Connect(kSh);

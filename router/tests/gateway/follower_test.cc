@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/messaging/model/operations.h"
 #include "router/gateway/follow_journal.h"
 #include "router/tests/three_regions.h"
 

@@ -1,5 +1,6 @@
 // Operators' orders of whole regions, at the gateways: who is refused, who is sent where, and what
 // clients are told. Homes that follow. docs/mastership.md, "Orders".
+#include "core/messaging/model/operations.h"
 #include "router/client/calls.h"
 #include "router/tests/three_regions.h"
 #include "router/wire/client_peers.h"

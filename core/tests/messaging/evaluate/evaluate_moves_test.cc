@@ -1,5 +1,5 @@
 // Users and groups that move from home to home: docs/mastership.md, rule by rule.
-#include "core/messaging/query/snapshot.h"
+#include "core/messaging/values/snapshot.h"
 #include "core/planted.h"
 #include "core/tests/messaging/evaluator_test.h"
 

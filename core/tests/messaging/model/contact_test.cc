@@ -1,4 +1,4 @@
-#include "core/messaging/model/contact.h"
+#include "core/messaging/values/contact.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/messaging/query/snapshot.h"
+#include "core/messaging/values/snapshot.h"
 
 #include <gtest/gtest.h>
 

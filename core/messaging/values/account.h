@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/ids.h"
-#include "core/messaging/model/commands.h"
+#include "core/messaging/values/commands.h"
 
 namespace homeport::core {
 

@@ -1,4 +1,4 @@
-#include "core/messaging/query/reading_order.h"
+#include "core/messaging/values/reading_order.h"
 
 #include <algorithm>
 #include <numeric>

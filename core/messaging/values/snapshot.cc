@@ -14,7 +14,7 @@
 // kWide is used, always with two epochs, only when the narrow form would be longer:
 // 1 + 8 + 2 + 2 * 6 + 3 * 6 + 7 = 48 bytes, 64 characters. So each snapshot has exactly one token,
 // and any other text is refused.
-#include "core/messaging/query/snapshot.h"
+#include "core/messaging/values/snapshot.h"
 
 #include <sodium/crypto_generichash.h>
 #include <sodium/crypto_shorthash.h>

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "core/ids.h"
-#include "core/messaging/query/sync.h"
+#include "core/messaging/values/sync_page.h"
 
 namespace homeport::core {
 
