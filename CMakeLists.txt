@@ -18,12 +18,23 @@ endif()
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(Dependencies)
 include(HomeportTargets)
+include(HomeportTests)
 
 enable_testing()
-# A folder uses only those above it in this list.
-foreach(folder core coordination quorum_queue replicator router cli tests bench)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS cmake/layers.txt)
+file(STRINGS cmake/layers.txt layers REGEX "^[a-z]")
+list(TRANSFORM layers REPLACE " .*" "")
+foreach(folder ${layers})
+  add_subdirectory(${folder})
 endforeach()
+include(Compatibility)
 include(Install)
+
+foreach(folder core coordination quorum_queue replicator router daemon cli)
+  add_subdirectory(${folder}/tests)
+endforeach()
+add_subdirectory(tests)
+
+# The generated headers, which the linter needs.
+get_property(schemas GLOBAL PROPERTY HOMEPORT_SCHEMAS)
+add_custom_target(schemas DEPENDS ${schemas})

@@ -2,6 +2,9 @@
 # lists the packages.
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
+# The system's interpreter comes first: it sees the Python packages that Debian installs.
+find_program(Python3_EXECUTABLE python3 HINTS /usr/bin)
+find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 find_package(CapnProto REQUIRED)
 find_package(Boost 1.81 REQUIRED)
 find_package(CLI11 REQUIRED)
@@ -43,5 +46,6 @@ endif()
 find_program(CCACHE ccache)
 if(CCACHE)
   # All clones and work trees share what one of them has compiled: paths are looked at from the build directory.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}
+    CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
 endif()

@@ -6,28 +6,54 @@ set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/Homeport)
 
 install(TARGETS homeport homeportd RUNTIME COMPONENT programs)
 
-# What a program links is one name outside; its parts are exported because they are static libraries.
-set_target_properties(homeport_queue_server PROPERTIES EXPORT_NAME quorum_queue)
-set_target_properties(homeport_quorum_queue PROPERTIES EXPORT_NAME queue_machines)
-set_target_properties(homeport_quorum_queue_schemas PROPERTIES EXPORT_NAME queue_schemas)
-set_target_properties(homeport_core PROPERTIES EXPORT_NAME core)
-set_target_properties(homeport_io PROPERTIES EXPORT_NAME io)
+# Programs link the five names that the package documents. The folders' libraries are exported as
+# Homeport::parts::<folder> because they are static libraries; their names may change.
+set(parts core core_config core_store core_io core_net)
+foreach(folder protocol replica stream repair storage server client keeper)
+  list(APPEND parts quorum_queue_${folder})
+endforeach()
+set(exported "")
+foreach(part ${parts})
+  set_target_properties(homeport_${part} PROPERTIES EXPORT_NAME parts::${part})
+  list(APPEND exported homeport_${part})
+endforeach()
+set(targets queue_server quorum_queue quorum_queue_protocol_schemas released_core io)
+set(names quorum_queue queue_machines queue_schemas core io)
+foreach(target name IN ZIP_LISTS targets names)
+  set_target_properties(homeport_${target} PROPERTIES EXPORT_NAME ${name})
+  list(APPEND exported homeport_${target})
+endforeach()
 target_compile_features(homeport_core PUBLIC cxx_std_20)
-install(TARGETS homeport_queue_server homeport_quorum_queue homeport_quorum_queue_schemas homeport_core homeport_io
+install(TARGETS ${exported}
   EXPORT HomeportTargets
   ARCHIVE COMPONENT queue
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/homeport)
 install(EXPORT HomeportTargets NAMESPACE Homeport:: DESTINATION ${package_dir} COMPONENT queue)
 
-# Those that programs include, and what these include.
+function(_homeport_install_header root header)
+  cmake_path(GET header PARENT_PATH folder)
+  install(FILES ${root}/${header} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/homeport/${folder}
+    COMPONENT queue)
+endfunction()
+
+# The headers of release 9b9a805 are installed at their present paths and at their old ones.
 set(core_headers bytes check ids log socket status time)
 set(quorum_queue_headers
   queue_writer queue_reader replica_server queue_keeper grants local_grant_store identity
-  admitter codec disk_life entry_index held_runs life_store mend_plan mender messages queue_endpoint reader regrouper
-  replica replica_metrics restorer retire run_block run_location segment_format segment_log segment_scrubber writer)
+  admitter codec disk_life entry_index held_runs life_store mend_plan mender messages
+  queue_endpoint reader regrouper replica replica_metrics restorer retire run_block run_location
+  segment_format segment_log segment_scrubber writer)
 foreach(folder core quorum_queue)
-  list(TRANSFORM ${folder}_headers REPLACE "(.+)" "${folder}/\\1.h")
-  install(FILES ${${folder}_headers} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/homeport/${folder} COMPONENT queue)
+  foreach(name ${${folder}_headers})
+    set(old_path ${folder}/${name}.h)
+    _homeport_install_header(${CMAKE_SOURCE_DIR} ${HOMEPORT_PATH_OF_${old_path}})
+    if(NOT old_path STREQUAL HOMEPORT_PATH_OF_${old_path})
+      _homeport_install_header(${HOMEPORT_RELEASED_HEADERS} ${old_path})
+    endif()
+  endforeach()
+endforeach()
+foreach(header quorum_queue/protocol/group_orders.h quorum_queue/protocol/replica_slot.h)
+  _homeport_install_header(${CMAKE_SOURCE_DIR} ${header})
 endforeach()
 
 configure_package_config_file(cmake/HomeportConfig.cmake.in ${CMAKE_BINARY_DIR}/HomeportConfig.cmake

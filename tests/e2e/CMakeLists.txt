@@ -1,25 +1,7 @@
 # End-to-end tests: real processes, driven through the CLI. Python's standard library only.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-set(HOMEPORT_IRC_LOGS "${CMAKE_SOURCE_DIR}/../shared/data/ubuntu-irc" CACHE PATH
-    "Real chat logs; tests that need them skip when they are not there")
-
-# One at a time, and first (COST), so that unit tests run beside them while they wait. ALONE: not even those, for one that
-# counts in real seconds.
-function(homeport_e2e_test name script)
-  cmake_parse_arguments(A "ALONE" "TIMEOUT" "ARGS" ${ARGN})
-  if(NOT A_TIMEOUT)
-    set(A_TIMEOUT 300)
-  endif()
-  homeport_timeout(A_TIMEOUT)
-  add_test(NAME e2e.${name}
-           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${A_ARGS})
-  set_tests_properties(e2e.${name} PROPERTIES
-    TIMEOUT ${A_TIMEOUT} SKIP_RETURN_CODE 77 RUN_SERIAL ${A_ALONE} RESOURCE_LOCK e2e
-    ENVIRONMENT "HOMEPORT_BIN=${CMAKE_BINARY_DIR}/bin;HOMEPORT_IRC_LOGS=${HOMEPORT_IRC_LOGS};PYTHONDONTWRITEBYTECODE=1")
-  if(NOT A_ALONE)
-    set_tests_properties(e2e.${name} PROPERTIES COST 1000)
-  endif()
-endfunction()
+macro(homeport_e2e_test name)
+  homeport_script_test(e2e.${name} ${ARGN})
+endmacro()
 
 homeport_e2e_test(import_own_quiet import_test.py ARGS own quiet)
 homeport_e2e_test(import_own_again import_test.py ARGS own again)
@@ -56,6 +38,7 @@ homeport_e2e_test(life life_test.py TIMEOUT 600)
 homeport_e2e_test(failover_by_lease failover_by_lease_test.py ALONE)
 homeport_e2e_test(failover_on_etcd failover_on_etcd_test.py ALONE)
 homeport_e2e_test(left_behind left_behind_test.py)
+homeport_e2e_test(tutorial tutorial_test.py)
 
 # The story that a newcomer sees first.
 add_test(NAME e2e.demo COMMAND homeport demo)

@@ -1,15 +1,15 @@
-# The world of one stream. An object library: notes and bugs come from every file, used by name or not.
-add_library(homeport_sim OBJECT
+# The world of one stream.
+homeport_library(sim
   disk_image.cc event_log.cc log_messages.cc queue_checker.cc stream_checkers.cc
   sim_network.cc sim_options.cc sim_replica.cc
   queue_sim.cc queue_sim_processes.cc queue_sim_faults.cc queue_sim_end.cc queue_sim_groups.cc queue_sim_regroup.cc
   queue_sim_mend.cc queue_sim_memory.cc queue_sim_restore.cc queue_sim_amnesia.cc
   planted_bug.cc bugs_messages.cc bugs_machines.cc bugs_groups.cc bugs_mend.cc bugs_restore.cc
-  bugs_amnesia.cc bugs_damage.cc)
-target_compile_definitions(homeport_sim PUBLIC HOMEPORT_PLANTED_BUGS)
-target_link_libraries(homeport_sim PUBLIC homeport_flags homeport_quorum_queue_planted)
-homeport_program(homeport-sim sim_main.cc LINK homeport_sim CLI11::CLI11 nlohmann_json::nlohmann_json)
-homeport_test(queue_sim_test queue_sim_test.cc LINK homeport_sim TIMEOUT 300)
+  bugs_amnesia.cc bugs_damage.cc
+  WITH_BUGS USES quorum_queue/replica quorum_queue/stream quorum_queue/repair)
+homeport_program(homeport-sim sim_main.cc WITH_BUGS
+  USES sim core/flags LINK nlohmann_json::nlohmann_json)
+homeport_test(queue_sim_test queue_sim_test.cc WITH_BUGS USES sim TIMEOUT 300)
 
 # Besides the fixed seeds: a few that no one has seen, derived from the commit (Makefile). A failure prints its seed.
 function(homeport_commit_seeds name test filter seeds)

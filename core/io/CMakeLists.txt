@@ -1,0 +1,1 @@
+homeport_folder(USES core/config LINK spdlog::spdlog)

@@ -1,0 +1,1 @@
+homeport_folder(USES core/store core/messaging/values LINK PkgConfig::XXHASH)

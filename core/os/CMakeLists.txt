@@ -1,0 +1,3 @@
+homeport_folder(
+  USES core/store core/io
+  LINK homeport_rocksdb PkgConfig::HTTPLIB prometheus-cpp::core)

@@ -1,0 +1,3 @@
+homeport_folder(
+  COLD
+  USES core/messaging/evaluate coordination/registry coordination/backends quorum_queue/client)

@@ -1,0 +1,1 @@
+homeport_folder(PLANTED USES quorum_queue/protocol)

@@ -1,0 +1,1 @@
+homeport_folder(USES core/net quorum_queue/replica quorum_queue/storage LINK prometheus-cpp::core)

@@ -1,0 +1,1 @@
+homeport_folder(USES core/messaging/query router/wire)

@@ -1,0 +1,1 @@
+homeport_folder(USES replicator router/directory router/requests)
