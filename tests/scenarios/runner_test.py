@@ -443,29 +443,25 @@ class TableTest(unittest.TestCase):
         "counts": dict.fromkeys(check.WRONG, 0) | {"acknowledged": 7}, "silence_ms_max": {"sh": 1234, "hk": 100, "ca": 50},
         "replication_ms": {"hk<sh": [20, 30]}, "catch_up": {"entries": 9.0, "seconds": 2, "entries_per_s": 5, "share": 0.5}}}
 
-    def setUp(self):
-        with open(table.DOC) as file:
-            self.text = file.read()
-
-    def test_a_report_replaces_its_rows(self):
-        text = self.text
-        for head, new in table.rows(self.report).items():
-            text = table.merge(text, head, new)
+    def test_a_report_gives_its_rows(self):
+        text = table.tables([self.report])
         for row in ("| `quiet` | processes | 7 | 0 | 1.2, 0.1, 0.1 | abc |", "| `sh` | `hk` | 20 | 30 | abc |",
                     "| `quiet` | processes | 9 | 2 | 5 | 50% | abc |"):
             self.assertIn(f"\n{row}\n", text)
         self.assertEqual(text.count("\n| `sh` | `hk` |"), 1)
         self.assertEqual(text.count("\n| `quiet` | processes |"), 2, "held, and caught up")
-        self.assertEqual(text, table.merge(text, table.HELD, []))
+        self.assertEqual(table.tables([]), "")
 
     def test_a_random_mix_has_a_row(self):
         chaos = self.report | {"scenario": "random-7", "backend": "docker"}
-        text = table.merge(self.text, table.HELD, table.rows(chaos)[table.HELD])
+        text = table.tables([chaos])
         self.assertIn("\n| `homeport-chaos --seed 7` | containers | 7 | 0 | 1.2, 0.1, 0.1 | abc |\n", text)
 
     def test_each_scenario_is_told_of(self):
+        with open(os.path.join(table.HERE, "..", "..", "docs", "reliability.md")) as file:
+            text = file.read()
         for path in glob.glob(os.path.join(table.SCENARIOS, "*.toml")):
-            self.assertRegex(self.text, rf"(?m)^\| .*`{os.path.basename(path)[:-5]}`.* \| .* \| .* \|$")
+            self.assertRegex(text, rf"(?m)^\| .*`{os.path.basename(path)[:-5]}`.* \| .* \| .* \|$")
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Brings the figures of docs/reliability.md up to date from the reports of a folder: table.py scenario-runs
+"""Prints the reports of a folder as Markdown tables: table.py scenario-runs
 
-What was not run keeps its rows; what did not hold is told, and not taken."""
+A scenario that failed is named on stderr and gets no row."""
 
 import glob
 import json
@@ -13,7 +13,6 @@ sys.path.insert(0, os.path.join(HERE, "..", "e2e"))
 
 import check  # noqa: E402
 
-DOC = os.path.join(HERE, "..", "..", "docs", "reliability.md")
 SCENARIOS = os.path.join(HERE, "..", "..", "docker", "scenarios")
 AS = {"process": "processes", "docker": "containers"}
 # How the tables begin. The first two cells of a row say what it is about.
@@ -39,19 +38,18 @@ def rows(report):
     return result
 
 
-def merge(text, head, new):
-    """`text` with these rows in the table that begins so, in place of those about the same."""
-    before, rest = text.split(head + "\n")
-    line, rest = rest.split("\n", 1)
-    table, after = rest.split("\n\n", 1)
-    lines = table.splitlines() + ["| " + " | ".join(map(str, cells)) + " |" for cells in new]
-    by_key = {tuple(one.split(" | ")[:2]): one for one in lines}
-    return "\n".join([before + head, line, *(by_key[key] for key in sorted(by_key))]) + "\n\n" + after
+def tables(reports):
+    """The Markdown tables that have any rows."""
+    text = []
+    for head in (HELD, REPLICATED, CAUGHT_UP):
+        lines = sorted("| " + " | ".join(map(str, cells)) + " |" for report in reports for cells in rows(report).get(head, []))
+        if lines:
+            text.append("\n".join([head, "|---" * (head.count("|") - 1) + "|", *lines]) + "\n")
+    return "\n".join(text)
 
 
 def main():
-    with open(DOC) as file:
-        text = file.read()
+    reports = []
     for path in sorted(glob.glob(os.path.join(sys.argv[1], "**", "report.json"), recursive=True)):
         with open(path) as file:
             report = json.load(file)
@@ -61,10 +59,8 @@ def main():
         if not report["ok"]:
             print(f"{report['scenario']} did not hold: {report['findings']}", file=sys.stderr)
             continue
-        for head, new in rows(report).items():
-            text = merge(text, head, new)
-    with open(DOC, "w") as file:
-        file.write(text)
+        reports.append(report)
+    print(tables(reports), end="")
 
 
 if __name__ == "__main__":
