@@ -5,9 +5,10 @@ JOBS := $(shell nproc)
 # Tests with random worlds also take some seeds that come from the commit.
 export HOMEPORT_COMMIT_SEED := $(shell printf '%d' "0x$$(git rev-parse --short=7 HEAD 2>/dev/null || echo 1)")
 SOURCES = $(shell git ls-files -co --exclude-standard '*.h' '*.cc')
+LINTERS := clang-tidy flake8 mypy
 
 .DEFAULT_GOAL := help
-.PHONY: help deps configure build demo test sim fuzz bench check format format-check lint clean
+.PHONY: help deps configure build demo sim fuzz bench check format format-check lint clean
 
 help:  ## This list
 	@awk -F ':.*##' '/^[a-z-]+:.*##/ {printf "  make %-14s%s\n", $$1, $$2}' Makefile
@@ -24,14 +25,42 @@ build: configure  ## build/bin/homeport, homeportd, and homeport-wan for tests
 demo: build  ## Three regions on this machine, a story through them, and a check
 	@$(BUILD)/bin/homeport demo
 
-test: configure fuzzer  ## All tests; those that need Chromium, etcd, libfaketime or containers skip without it
-	@scripts/install-deps.sh chromium chromium-driver || echo "make: no Chromium: the browser test will skip" >&2
-	@scripts/install-deps.sh python3-yaml python3-jsonschema || echo "make: no jsonschema: answers are not held against the OpenAPI file" >&2
-	@scripts/install-deps.sh etcd-server || echo "make: no etcd: its tests will skip" >&2
-	@scripts/install-deps.sh libfaketime || echo "make: no libfaketime: the test with a wrong clock will skip" >&2
-	@$(MAKE) --no-print-directory docker-deps || echo "make: no Docker: the test in containers will skip" >&2
+# ---- The two tiers of tests: CONTRIBUTING.md.
+.PHONY: test test-all test-release test-fuzz test-asan test-tsan test-deps test-programs
+# A regular expression: run the tests whose names match it, whatever their tier.
+TESTS :=
+RUN_TESTS = scripts/run_tests.py --filter '$(TESTS)'
+RELEASE := 9b9a805
+
+test-deps:
+	@scripts/install-deps.sh chromium chromium-driver curl etcd-server jq libfaketime \
+	  python3-jsonschema python3-yaml $(LINTERS)
+
+test-programs: configure test-deps
 	@cmake --build $(BUILD) --parallel $(JOBS)
-	@ctest --test-dir $(BUILD) --output-on-failure --parallel 2
+
+test: test-programs  ## The fast tier, which CI runs; TESTS=REGEX runs only the tests that match
+	@$(if $(TESTS),,scripts/lint.py --build $(BUILD))
+	@$(RUN_TESTS) fast --build $(BUILD)
+
+# The parts run one after the other, and a failure does not stop the later ones.
+test-all:  ## Everything: the four targets below, runbooks, upgrade-test and docker-test
+	@$(MAKE) --no-print-directory --keep-going --jobs=1 lint test-release test-fuzz test-asan test-tsan \
+	  runbooks upgrade-test docker-test FROM=$(RELEASE) SCENARIOS=all
+
+test-release: test-programs  ## The fast and the slow tests of the release build
+	@$(RUN_TESTS) all --build $(BUILD)
+
+test-fuzz: fuzzer  ## A few seconds of libFuzzer for each target
+	@tests/fuzz/run.sh 3
+
+export TSAN_OPTIONS ?= suppressions=$(CURDIR)/cmake/tsan.supp halt_on_error=1
+test-asan:  ## The core tests under AddressSanitizer and UndefinedBehaviorSanitizer
+test-tsan:  ## The core tests that have threads, under ThreadSanitizer
+test-asan test-tsan: test-%: test-deps
+	@cmake --preset $* --log-level=WARNING
+	@cmake --build build-$* --parallel $(JOBS)
+	@$(RUN_TESTS) core --build build-$*
 
 SEEDS := 1000
 sim: configure  ## Simulated worlds of the quorum queue: SEEDS=1000
@@ -42,7 +71,7 @@ sim: configure  ## Simulated worlds of the quorum queue: SEEDS=1000
 fuzzer: deps
 	@scripts/install-deps.sh clang libclang-rt-14-dev
 	@cmake --preset fuzz --log-level=WARNING
-	@cmake --build build-fuzz --parallel $(JOBS) --target homeport-fuzz
+	@cmake --build build-fuzz --parallel $(JOBS) --target homeport-fuzz homeport-fuzz-replay
 
 FUZZ_SECONDS := 60
 fuzz: fuzzer  ## libFuzzer, with clang: FUZZ_SECONDS=60 for each target
@@ -110,7 +139,7 @@ docker-upgrade-test:
 	@$(ENGINE) run python3 tests/scenarios/run.py --backend docker --out scenario-runs/upgrade \
 	  --upgrade-from build-from/bin docker/scenarios/rolling_restart.toml
 
-check: format-check lint test  ## Format, lint, all tests
+check: format-check test  ## The format of all sources, and the fast tier
 
 format:  ## Format all sources
 	@clang-format -i $(SOURCES)
@@ -118,9 +147,10 @@ format:  ## Format all sources
 format-check: deps
 	@clang-format --dry-run --Werror $(SOURCES)
 
-lint: deps
-	@scripts/install-deps.sh cppcheck
-	@scripts/lint.sh
+lint: configure  ## Linters and type checkers, on the files that are newer than the release
+	@scripts/install-deps.sh $(LINTERS)
+	@cmake --build $(BUILD) --parallel $(JOBS) --target schemas
+	@scripts/lint.sh && scripts/check_layers.py && scripts/lint.py --build $(BUILD)
 
 clean:  ## Remove what was built
 	@rm -rf $(BUILD)

@@ -52,7 +52,7 @@ if [ "${1:-}" = --prebuilt ]; then
   strip_programs build/bin build/docker
   build $labels -t homeport:latest -t "homeport:$version" -f docker/prebuilt/Dockerfile build/docker
 else
-  echo "image.sh: compiling inside, which takes 10 to 15 minutes on two processors" >&2
+  echo "image.sh: compiling inside, which takes several minutes on two processors" >&2
   build --build-arg PACKAGES $labels --target runtime -t homeport:latest -t "homeport:$version" -f docker/Dockerfile .
 fi
 # Who asks for more packages asks for their size, too.

@@ -4,7 +4,7 @@
 set -eu
 
 packages="
-  build-essential cmake ninja-build ccache pkg-config git clang-format python3
+  build-essential cmake ninja-build ccache pkg-config git clang-format python3 xz-utils
   capnproto libcapnp-dev libzmq3-dev librocksdb-dev
   libxxhash-dev libzstd-dev libsodium-dev libfmt-dev libspdlog-dev
   libboost1.81-dev libicu-dev libcli11-dev libtomlplusplus-dev nlohmann-json3-dev

@@ -1,4 +1,4 @@
-# What an operator is to be told of; docs/operations.md, "What to watch", says what to do.
+# What an operator is to be told of; docs/monitoring.md says what to do.
 groups:
   - name: at_once
     rules:

@@ -25,6 +25,8 @@ signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
 
 
 def skip(reason: str) -> NoReturn:
+    if os.environ.get("CI") == "true":
+        sys.exit(f"With CI=true this test may not skip: {reason}")
     print(f"SKIPPED: {reason}")
     sys.exit(SKIPPED)
 

@@ -17,7 +17,16 @@ SKIPPED = 77  # ctest's SKIP_RETURN_CODE
 signal.signal(signal.SIGTERM, lambda *_: sys.exit("told to end"))
 
 
-def skip(why):
+def fail_in_ci(why):
+    """CI installs every package, so a test that lacks one there must not pass as skipped."""
+    if os.environ.get("CI") == "true":
+        sys.exit(f"With CI=true this test may not skip: {why}")
+
+
+def skip(why, optional=False):
+    """`optional`: what is missing is not a package, but a privilege or outside data, for example."""
+    if not optional:
+        fail_in_ci(why)
     print(f"SKIPPED: {why}")
     sys.exit(SKIPPED)
 
@@ -188,6 +197,6 @@ def log_files(count):
     """Real chat logs, if they are on this machine."""
     folder = os.environ.get("HOMEPORT_IRC_LOGS", "")
     if not os.path.isdir(folder):
-        skip("no real chat logs here (HOMEPORT_IRC_LOGS)")
+        skip("no real chat logs here (HOMEPORT_IRC_LOGS)", optional=True)
     files = sorted(f for f in os.listdir(folder) if f.endswith(".raw.txt"))
     return [os.path.join(folder, f) for f in files[:count]]

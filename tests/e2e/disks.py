@@ -9,7 +9,7 @@ import cluster as c
 def mount(path, mib):
     done = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={mib}m", "tmpfs", path], capture_output=True)
     if done.returncode != 0:
-        c.skip(f"cannot mount a file system here: {done.stderr.decode().strip()}")
+        c.skip(f"cannot mount a file system here: {done.stderr.decode().strip()}", optional=True)
 
 
 def fill(path):

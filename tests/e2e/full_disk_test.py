@@ -78,7 +78,7 @@ def story(cluster):
 
 def main():
     if os.geteuid() != 0:
-        c.skip("needs root to mount a small file system")
+        c.skip("needs root to mount a small file system", optional=True)
     cluster = c.Cluster(up=False)
     disks.mount(cluster.root, FILE_SYSTEM_MIB)
     try:

@@ -1,17 +1,19 @@
 #!/bin/sh
-# The scenarios that continuous integration runs in containers; about 4 minutes with the images. Skips where there can be no containers, and where
+# The scenarios that CTest runs in containers. Skips where there can be no containers, and where
 # build/bin cannot run in an image of Debian 12. Where there can be, an engine that does not start is a failure.
 set -eu
 cd "$(dirname "$0")/../.."
 
 skip() {
-  echo "skipped: $1"
+  echo "SKIPPED: $1"
   exit 77
 }
 
 [ "$(id -u)" -eq 0 ] || skip "an engine needs root"
 for program in dockerd docker docker-compose debootstrap iptables strip; do
-  command -v "$program" >/dev/null || skip "no $program: make docker-deps"
+  command -v "$program" >/dev/null && continue
+  [ "${CI:-}" != true ] || { echo "With CI=true this test may not skip: no $program"; exit 1; }
+  skip "no $program: make docker-deps"
 done
 [ "$(sed -n 's/^VERSION_ID="\(.*\)"/\1/p' /etc/os-release)" = 12 ] || skip "this is not Debian 12"
 # What every container begins with. A chroot refuses it, and so does a container without privileges.

@@ -285,6 +285,8 @@ def run_one(scenario, options):
     """Whether it went as it should; None: it was skipped."""
     why = why_not(scenario, options)
     if why:
+        if why != "root" and not why.startswith("containers"):
+            c.fail_in_ci(f"{scenario.name} needs {why}")
         print(f"== {scenario.name}: SKIPPED: it needs {why}", flush=True)
         return None
     kind = kind_of(scenario, options)
