@@ -36,3 +36,14 @@ _homeport_released_target(queue_server quorum_queue io quorum_queue/server quoru
 
 # The client library, with the pure functions that router/client.h also declared in the release.
 _homeport_released_target(client io router/client core/messaging/failover)
+
+# The other libraries that a target inside this project could link.
+_homeport_released_target(os io core/os)
+_homeport_released_target(messaging released_core core/messaging/evaluate)
+_homeport_released_target(coordination messaging coordination/store coordination/registry)
+_homeport_released_target(coordination_os coordination os coordination/backends)
+_homeport_released_target(relay messaging queue_server replicator/relay)
+_homeport_released_target(gateway messaging quorum_queue router/gateway)
+_homeport_released_target(api gateway router/api)
+_homeport_released_target(front api client os router/front)
+_homeport_released_target(region_host front relay coordination_os daemon/tail)

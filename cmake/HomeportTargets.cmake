@@ -7,8 +7,9 @@
 #     Makes the library homeport_NAME of the listed sources.
 # homeport_program(NAME SOURCES... [WITH_BUGS] [GLIBC_HEAP] [USES ...] [LINK ...])
 #     Makes a program. It uses tcmalloc unless GLIBC_HEAP is given.
-# homeport_test(NAME SOURCES... [WITH_BUGS] [SCHEMAS ...] [TIMEOUT seconds] [USES ...] [LINK ...])
+# homeport_test(NAME SOURCES... [NO_THREADS] [SCHEMAS ...] [TIMEOUT seconds] [as for a program])
 #     Makes a GoogleTest program, with one CTest entry for each test. Sources may be glob patterns.
+#     The ThreadSanitizer build leaves out a program with NO_THREADS.
 #
 # COLD libraries, programs' own sources and tests are compiled with less optimisation, because they
 # are not on the path of a message. WITH_BUGS links the copies of the PLANTED libraries in which
@@ -76,6 +77,9 @@ set(common_headers algorithm array atomic chrono condition_variable deque filesy
 _homeport_precompile(hot ${common_headers})
 _homeport_precompile(cold ${common_headers} nlohmann/json.hpp)
 _homeport_precompile(test ${common_headers} random gtest/gtest.h)
+if(HOMEPORT_UNITY)
+  target_link_libraries(homeport_pch_test PRIVATE GTest::gtest)
+endif()
 
 function(_homeport_use_precompiled target kind)
   if(HOMEPORT_UNITY)
@@ -208,7 +212,7 @@ endfunction()
 
 include(GoogleTest)
 function(homeport_test name)
-  cmake_parse_arguments(A "GLIBC_HEAP;WITH_BUGS" "TIMEOUT" "SCHEMAS;USES;LINK" ${ARGN})
+  cmake_parse_arguments(A "GLIBC_HEAP;NO_THREADS;WITH_BUGS" "TIMEOUT" "SCHEMAS;USES;LINK" ${ARGN})
   if(NOT A_TIMEOUT)
     set(A_TIMEOUT 120)
   endif()
@@ -221,5 +225,9 @@ function(homeport_test name)
     target_link_libraries(${name} PRIVATE PkgConfig::TCMALLOC)
   endif()
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+  if(A_NO_THREADS AND HOMEPORT_SANITIZE STREQUAL thread)
+    set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL TRUE)
+    return()
+  endif()
   gtest_discover_tests(${name} PROPERTIES TIMEOUT ${A_TIMEOUT} PROCESSORS 2 DISCOVERY_TIMEOUT 60)
 endfunction()

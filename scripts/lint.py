@@ -15,6 +15,7 @@ import os
 import re
 import subprocess
 import sys
+import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -36,7 +37,10 @@ def passes(*command: str) -> bool:
 def new_files() -> list[str]:
     rows = Path("cmake/released_sources.tsv").read_text().splitlines()
     released = {row.split("\t")[1] for row in rows if row and not row.startswith("#")}
-    names = output_of("git", "ls-files", "-z", "--cached", "--others", "--exclude-standard")
+    with tempfile.TemporaryDirectory() as empty:  # This works in an unpacked archive, too.
+        output_of("git", "init", "--quiet", "--bare", empty)
+        names = output_of("git", f"--git-dir={empty}", "--work-tree=.",
+                          "ls-files", "-z", "--others", "--exclude-standard")
     return sorted(name for name in set(names.split("\0")) - released if Path(name).is_file())
 
 

@@ -63,7 +63,7 @@ def run(build: str, tests: list[Test]) -> int:
     slots = 2 * (os.cpu_count() or 1)
     with tempfile.TemporaryDirectory() as folder:
         numbers, report = Path(folder, "numbers"), Path(folder, "report.xml")
-        numbers.write_text("0,0,0," + ",".join(str(test.number) for test in tests))
+        numbers.write_text("0,0,0," + ",".join(str(test.number) for test in tests) + "\n")
         done = subprocess.run(["ctest", "--test-dir", build, "--output-on-failure", "--no-tests=error",
                                "--parallel", str(slots), "-I", numbers, "--output-junit", report])
         for case in ElementTree.parse(report).iter("testcase") if report.exists() else ():

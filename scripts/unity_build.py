@@ -41,10 +41,12 @@ class Unit:
     private: set[str] = field(default_factory=set)
     mentioned: set[str] = field(default_factory=set)
     imported: dict[str, str] = field(default_factory=dict)  # From `using a::B;`: B -> a::B.
+    opens_namespace: bool = False  # It has a using-directive, which may bring in any name.
 
     def clashes_with(self, other: "Unit") -> bool:
         return bool(
-            self.private & (other.mentioned | set(other.imported))
+            self.opens_namespace or other.opens_namespace
+            or self.private & (other.mentioned | set(other.imported))
             or other.private & (self.mentioned | set(self.imported))
             or any(other.imported.get(name, full) != full for name, full in self.imported.items()))
 
@@ -85,6 +87,8 @@ def scan(source: str) -> Unit:
         head = without_template_arguments(head)
         if using := USING.fullmatch(head):
             unit.imported[using[2]] = using[1]
+        elif head.startswith("using namespace") and not head.endswith("literals"):
+            unit.opens_namespace = True
         elif head.startswith("using namespace") or "operator" in head:
             continue
         elif named_type := TYPE.match(head):
@@ -97,27 +101,37 @@ def scan(source: str) -> Unit:
 
 
 @functools.cache
-def words_in_header(root: Path, header: str) -> frozenset[str]:
-    """Returns every word in one of our headers and in those that it includes."""
+def read_header(root: Path, header: str) -> dict[str, str]:
+    """Returns the text of one of our headers and of all those that it includes, by name."""
     path = root / header.strip('"')
     if not path.is_file():  # A system header, or a generated one.
-        return frozenset()
+        return {}
     source = path.read_text(encoding="utf-8")
-    return frozenset(re.findall(r"\w+", COMMENT.sub("", source))).union(
-        *(words_in_header(root, other) for other in INCLUDE.findall(source)))
+    return {header: source} | headers_of(root, source)
+
+
+def headers_of(root: Path, source: str) -> dict[str, str]:
+    return {name: text for header in INCLUDE.findall(source)
+            for name, text in read_header(root, header).items()}
 
 
 def safe_to_rename(root: Path, source: str, names: set[str]) -> set[str]:
     """Returns the names that can only mean the file's own private declaration."""
     if not names or re.search(r"^(TEST|#if|#define)", source, re.M):  # Macros may make any name.
         return set()
+    headers = COMMENT.sub("", "".join(headers_of(root, source).values()))
     return names.difference(QUALIFIED.findall(NOT_CODE.sub(" ", source)),
-                            *(words_in_header(root, header) for header in INCLUDE.findall(source)))
+                            re.findall(r"\w+", headers))
 
 
 def units_of(root: Path, paths: list[Path]) -> list[Unit]:
     sources = [path.read_text(encoding="utf-8") for path in paths]
     units = [scan(source) for source in sources]
+    for source, unit in zip(sources, units):
+        # Test harnesses declare names in the namespace of the tests, as the tests themselves do.
+        for name, text in headers_of(root, source).items():
+            if "tests/" in name:
+                unit.mentioned |= scan(text).private - unit.private
     renamed = [
         safe_to_rename(root, source, {name for other in units if other is not unit
                                       for name in unit.private & other.mentioned})

@@ -1,4 +1,8 @@
-foreach(folder sim wan life fuzz scenarios compat e2e)
+set(folders wan life scenarios compat e2e)
+if(NOT HOMEPORT_SANITIZE STREQUAL thread)  # These have no threads.
+  list(APPEND folders sim fuzz)
+endif()
+foreach(folder ${folders})
   add_subdirectory(${folder})
 endforeach()
 

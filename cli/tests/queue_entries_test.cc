@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <iterator>
 #include <memory>
 #include <sstream>
 #include <string>
@@ -84,7 +85,11 @@ class QueueEntriesTest : public testing::Test {
     line.globals.data = root_ + "/data";
     line.globals.format = Format::kJson;
     AddQueue(line);
-    line.app.parse(command);
+    std::istringstream split(command);
+    const std::vector<std::string> words(std::istream_iterator<std::string>{split}, {});
+    std::vector<const char*> argv = {"homeport"};
+    for (const std::string& word : words) argv.push_back(word.c_str());
+    EXPECT_EQ(line.app.Parse(static_cast<int>(argv.size()), argv.data()), std::nullopt);
     testing::internal::CaptureStdout();
     Outcome outcome{.exit_code = line.action(), .lines = {}};
     std::istringstream out(testing::internal::GetCapturedStdout());

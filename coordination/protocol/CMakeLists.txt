@@ -1,1 +1,1 @@
-homeport_folder(COLD USES core)
+homeport_folder(USES core)

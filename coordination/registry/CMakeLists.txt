@@ -1,1 +1,1 @@
-homeport_folder(COLD USES core/messaging/failover coordination/protocol)
+homeport_folder(USES core/messaging/failover coordination/protocol)

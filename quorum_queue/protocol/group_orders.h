@@ -7,7 +7,7 @@
 #include <string>
 
 #include "core/status.h"
-#include "quorum_queue/protocol/messages.h"
+#include "quorum_queue/protocol/grants.h"
 
 namespace homeport::quorum_queue {
 

@@ -4,7 +4,7 @@
 #include <compare>
 #include <cstdint>
 
-#include "quorum_queue/protocol/messages.h"
+#include "quorum_queue/protocol/grants.h"
 
 namespace homeport::quorum_queue {
 

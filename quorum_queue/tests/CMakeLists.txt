@@ -1,5 +1,5 @@
 homeport_test(quorum_queue_test
-  protocol/*_test.cc replica/*_test.cc stream/*_test.cc repair/*_test.cc
+  protocol/*_test.cc replica/*_test.cc stream/*_test.cc repair/*_test.cc NO_THREADS
   USES quorum_queue/replica quorum_queue/stream quorum_queue/repair)
 homeport_test(queue_server_test
   storage/*_test.cc server/*_test.cc client/*_test.cc keeper/*_test.cc

@@ -64,6 +64,8 @@ std::optional<Instant> Arrivals::NextDeadline() const {
 }
 
 std::optional<Uin> SubjectOfRequest(const RequestBody& request) {
+  // An account that does not exist yet cannot be on its way here.
+  if (std::holds_alternative<core::CreateAccount>(request)) return std::nullopt;
   if (const std::optional<Uin> account = AccountOfCommand(request)) return account;
   return std::visit(
       [](const auto& body) -> std::optional<Uin> {

@@ -24,6 +24,8 @@ struct Asker {
 
 // The user who asks; nullopt: it may be anybody.
 std::optional<Asker> AskerOf(const RequestBody& request) {
+  // A claim of a handle is charged once, when it is taken.
+  if (std::holds_alternative<core::ReserveHandle>(request)) return std::nullopt;
   if (const std::optional<Uin> actor = ActorOfCommand(request)) return Asker{*actor};
   return std::visit(
       []<class Body>(const Body& body) -> std::optional<Asker> {

@@ -41,7 +41,7 @@ std::optional<core::Uin> AccountOfCommand(const RequestBody& request) {
 
 std::optional<core::Uin> ActorOfCommand(const RequestBody& request) {
   return VisitUnwrapped(request, []<class One>(const One& one) -> std::optional<core::Uin> {
-    if constexpr (core::AccountCommand<One>) return core::ActorOf(one);
+    if constexpr (core::DeclaredCommand<One>) return core::ActorOf(one);
     return std::nullopt;
   });
 }

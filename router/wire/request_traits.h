@@ -17,7 +17,7 @@ core::Issuer IssuerOf(const RequestBody& request);
 // command or its subject is not an account.
 std::optional<core::Uin> AccountOfCommand(const RequestBody& request);
 
-// Returns the user on whose behalf a command changes an account, or nullopt for other requests.
+// Returns the user on whose behalf a command is issued, or nullopt if there is none.
 std::optional<core::Uin> ActorOfCommand(const RequestBody& request);
 
 // Returns the user who changes their own account with a command, or nullopt for other requests.

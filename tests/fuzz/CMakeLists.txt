@@ -5,15 +5,10 @@ homeport_library(fuzz_targets
   USES quorum_queue/replica quorum_queue/storage router/api daemon/bootstrap)
 
 homeport_program(homeport-fuzz-replay replay_main.cc USES fuzz_targets)
-add_test(NAME fuzz.corpus COMMAND homeport-fuzz-replay ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
-set_tests_properties(fuzz.corpus PROPERTIES TIMEOUT 120)
+homeport_script_test(fuzz.corpus replay.sh BUSY)
 
 option(HOMEPORT_FUZZ "Build homeport-fuzz, with libFuzzer" OFF)
 if(HOMEPORT_FUZZ)
   homeport_program(homeport-fuzz fuzz_main.cc USES fuzz_targets)
   target_link_options(homeport-fuzz PRIVATE -fsanitize=fuzzer)
 endif()
-
-# Two seconds a target, where build-fuzz has been built, as `make test` does.
-add_test(NAME fuzz.short COMMAND ${CMAKE_SOURCE_DIR}/tests/fuzz/run.sh 2)
-set_tests_properties(fuzz.short PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77)

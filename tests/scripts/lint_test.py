@@ -2,7 +2,6 @@
 
 import os
 import shutil
-import subprocess
 import unittest
 
 from support import PROJECT, TreeTest
@@ -15,7 +14,6 @@ UNTYPED = "def half(n):\n    return n / 2\n"
 class LintTest(TreeTest):
     def setUp(self):
         super().setUp()
-        subprocess.run(["git", "init", "--quiet", self.root], check=True)
         for name in (".clang-format", ".clang-tidy"):
             shutil.copy(PROJECT / name, self.root)
         self.write(".gitignore", "/cache/\n")

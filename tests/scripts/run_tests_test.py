@@ -48,6 +48,11 @@ class TiersTest(TreeTest):
         self.assertEqual(code, 1)
         self.assertIn("no test matches 'typo'", said)
 
+    def test_the_last_selected_test_runs(self):
+        self.write("CTestTestfile.cmake",
+                   "".join(f"add_test(t{number} touch t{number}.ran)\n" for number in range(1, 25)))
+        self.assertEqual(self.ran("all", "--filter", "t3|t24"), {"t3", "t24"})
+
     def test_a_failing_test_fails_the_run(self):
         self.write("CTestTestfile.cmake", "add_test(broken false)\n")
         self.assertNotEqual(self.script("run_tests.py", "fast", "--build", self.root)[0], 0)

@@ -9,7 +9,7 @@ homeport_library(sim
   WITH_BUGS USES quorum_queue/replica quorum_queue/stream quorum_queue/repair)
 homeport_program(homeport-sim sim_main.cc WITH_BUGS
   USES sim core/flags LINK nlohmann_json::nlohmann_json)
-homeport_test(queue_sim_test queue_sim_test.cc WITH_BUGS USES sim TIMEOUT 300)
+homeport_test(queue_sim_test queue_sim_test.cc WITH_BUGS NO_THREADS USES sim TIMEOUT 300)
 
 # Besides the fixed seeds: a few that no one has seen, derived from the commit (Makefile). A failure prints its seed.
 function(homeport_commit_seeds name test filter seeds)
@@ -18,7 +18,7 @@ function(homeport_commit_seeds name test filter seeds)
                    $<TARGET_FILE:${test}> --gtest_filter=${filter})
   set(timeout 300)
   homeport_timeout(timeout)
-  set_tests_properties(sim.${name}_commit_seeds PROPERTIES TIMEOUT ${timeout})
+  set_tests_properties(sim.${name}_commit_seeds PROPERTIES TIMEOUT ${timeout} PROCESSORS 2)
 endfunction()
 homeport_commit_seeds(queue queue_sim_test QueueSimTest.KeepsItsPromises 200)
 homeport_commit_seeds(region replicator_test RegionTest.LosesNothingAndDeliversOnceUnderRandomFaults 20)

@@ -118,7 +118,8 @@ struct OncePerMessage : internal::IdempotencyTag {
   static constexpr auto kField = field;
 };
 
-// Executing the command again has no further effect, so it needs no key.
+// The command sets a state, so a retry leads to the same state and needs no key. A late retry may
+// set that state again after another command has changed it.
 struct Idempotent : internal::IdempotencyTag {
   static constexpr Idempotency kKind = Idempotency::kByNature;
 };
