@@ -68,7 +68,7 @@ def violations(root: Path) -> Iterator[str]:
                         for word in IMPURE if word in text)
     for folder, count in counts.items():
         if count > FILES_MAX:
-            yield f"{folder}: has {count} source files; split it into folders of {FILES_MAX} or less"
+            yield f"{folder}: has {count} source files, and the limit is {FILES_MAX}"
         if not (root / folder / "README.md").exists():
             yield f"{folder}: has no README.md"
 

@@ -62,8 +62,9 @@ class ClangTidy:
 
     def check(self, unit: str, inputs: list[str]) -> bool:
         checked = sorted(set(inputs) & set(self.files))
-        command = ["clang-tidy", "--quiet", f"--header-filter=({'|'.join(map(re.escape, checked))})$",
-                   unit, "--", "-Wno-pragma-once-outside-header", *self.flags]
+        headers = "|".join(map(re.escape, checked))
+        command = ["clang-tidy", "--quiet", f"--header-filter=({headers})$", unit,
+                   "--", "-Wno-pragma-once-outside-header", *self.flags]
         digest = hashlib.sha256(repr((self.settings, command)).encode())
         for name in inputs:
             digest.update(Path(name).read_bytes())

@@ -64,11 +64,13 @@ def run(build: str, tests: list[Test]) -> int:
     with tempfile.TemporaryDirectory() as folder:
         numbers, report = Path(folder, "numbers"), Path(folder, "report.xml")
         numbers.write_text("0,0,0," + ",".join(str(test.number) for test in tests) + "\n")
-        done = subprocess.run(["ctest", "--test-dir", build, "--output-on-failure", "--no-tests=error",
-                               "--parallel", str(slots), "-I", numbers, "--output-junit", report])
+        done = subprocess.run(
+            ["ctest", "--test-dir", build, "--output-on-failure", "--no-tests=error",
+             "--parallel", str(slots), "-I", numbers, "--output-junit", report])
         for case in ElementTree.parse(report).iter("testcase") if report.exists() else ():
             if case.find("skipped") is not None:
-                reasons = re.findall(r"(?:SKIPPED:|Skipped\n) *(.*)", case.findtext("system-out", ""))
+                output = case.findtext("system-out", "")
+                reasons = re.findall(r"(?:SKIPPED:|Skipped\n) *(.*)", output)
                 print(f"Skipped {case.get('name')}: {' '.join(reasons)}")
     return done.returncode
 

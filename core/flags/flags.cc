@@ -123,6 +123,11 @@ void App::footer(const std::string& text) {
   app_->footer(text);
 }
 
+App* App::example(const std::string& command_line) {
+  app_->footer("Example:\n  " + command_line + "\n\n" + app_->get_footer());
+  return this;
+}
+
 void App::group(const std::string& name) {
   app_->group(name);
 }

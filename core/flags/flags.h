@@ -70,6 +70,9 @@ class App {
 
   void description(const std::string& text);
   void footer(const std::string& text);
+  // Shows a complete command line in the help, before the footer. Call it after the subcommands
+  // have been added, because they inherit the footer.
+  App* example(const std::string& command_line);
   void group(const std::string& name);
   void set_version_flag(const std::string& name, const std::string& version);
   void require_subcommand(int count);

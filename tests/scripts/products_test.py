@@ -27,7 +27,8 @@ class ProductsTest(unittest.TestCase):
     def test_only_the_daemon_for_scenarios_has_planted_bugs(self):
         self.assertTrue("planted_id" in symbols_of("homeportd-planted"))
         for program in ("homeport", "homeportd"):
-            self.assertEqual(re.findall(r".*planted.*", symbols_of(program), re.I), [], program)
+            symbols = symbols_of(program).lower().splitlines()
+            self.assertEqual([symbol for symbol in symbols if "planted" in symbol], [], program)
 
     def test_every_folder_with_a_planted_bug_has_a_copy_in_which_it_works(self):
         sites = output_of("grep", "-rl", 'HOMEPORT_PLANTED("', "--include=*.cc", "--include=*.h",
