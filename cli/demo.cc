@@ -411,8 +411,9 @@ int PlayDemo(const Globals& globals) {
 }  // namespace
 
 void AddDemo(CommandLine& line) {
-  line.Add(&line.app, "demo", "What Homeport does, played and told on a cluster of its own",
-           [&globals = line.globals] { return PlayDemo(globals); });
+  line.Add(&line.app, "demo", "Run a narrated demonstration on a temporary cluster",
+           [&globals = line.globals] { return PlayDemo(globals); })
+      ->example("homeport demo");
 }
 
 }  // namespace homeport::cli

@@ -332,41 +332,51 @@ Status Serve(const DaemonOptions& options) {
 
 int Run(int argc, char** argv) {
   DaemonOptions options;
-  flags::App app("homeportd: runs one region of a cluster, one replica of it, or a gateway more.");
+  flags::App app("Run one Homeport process: a region, replica, gateway or coordinator.");
   app.set_version_flag("--version", fmt::format("homeportd {}", core::kVersion));
-  app.add_option("--config", options.config, "The cluster's configuration")
+  app.add_option("--config", options.config, "The cluster's configuration file")
       ->envname("HOMEPORT_CONFIG")
       ->required()
       ->type_name("FILE");
-  app.add_option("--region", options.region, "Which region of it")->type_name("REGION");
+  app.add_option("--region", options.region, "The region that this process belongs to")
+      ->type_name("REGION");
   app.add_option("--role", options.role,
-                 "all (region and its replicas), region, replica, gateway: only its doors, or "
-                 "coordinator: the cluster's own coordination store, of no region")
+                 "What to run: `all` (a region's daemon and its replicas; the default),\n"
+                 "`region` (only the daemon), `replica` (one replica), `gateway` (a\n"
+                 "stateless gateway) or `coordinator` (the embedded coordination store,\n"
+                 "which takes no --region)")
       ->check(flags::IsMember({"all", "region", "replica", "gateway", "coordinator"}));
   app.add_option("--gateway", options.gateway,
-                 "Where clients connect by ZeroMQ, for --role gateway")
+                 "With --role gateway, the endpoint for ZeroMQ clients")
       ->type_name("ENDPOINT");
-  app.add_option("--api", options.api, "The same by HTTP and WebSocket")->type_name("HOST:PORT");
-  app.add_option("--http", options.http, "The same for /metrics")->type_name("HOST:PORT");
+  app.add_option("--api", options.api,
+                 "With --role gateway, the address for HTTP and WebSocket clients")
+      ->type_name("HOST:PORT");
+  app.add_option("--http", options.http, "With --role gateway, the address that serves /metrics")
+      ->type_name("HOST:PORT");
   app.add_option("--replica", options.replica,
-                 "Which one, for --role replica: 1, 2, 3 of group 1, 4, 5, 6 of group 2 ...");
-  app.add_flag(
-      "--new", options.is_new,
-      "The replica is of a group that is still to be added: make its directory if there is "
-      "none. Needed where the region's own directory is on another machine. A lost disk is "
-      "replaced, see --replace. Of a coordinator: the cluster never had one");
+                 "With --role replica, the replica's number. Group 1 has replicas 1 to\n"
+                 "3, group 2 has replicas 4 to 6, and so on");
+  app.add_flag("--new", options.is_new,
+               "Create the directory, if it is missing, of a replica whose group is\n"
+               "not yet added. This is needed if the region's directory is on another\n"
+               "machine. For a lost disk, use --replace instead. With --role\n"
+               "coordinator, create the cluster's first coordination store");
   app.add_flag("--alone", options.alone,
-               "The replica serves writers that are no region: it waits for no daemon to know its "
-               "directory, and nobody notices when that is put back from an old copy");
-  flags::Option* replace = app.add_option(
-      "--replace", options.give_up,
-      "The replica's disk is lost: start on an empty directory, and be restored from the other "
-      "two. "
-      "With the id of the disk that its directory has, that directory is moved away first");
+               "Run the replica for a standalone queue, without a region. It does not\n"
+               "wait for a daemon to confirm its directory, so a directory restored\n"
+               "from a backup is not detected");
+  flags::Option* replace =
+      app.add_option("--replace", options.give_up,
+                     "Replace the replica's lost disk: start with an empty directory and\n"
+                     "restore it from the other two replicas. If DISK is the id of the disk\n"
+                     "in the existing directory, that directory is moved aside first");
   replace->expected(0, 1)->type_name("DISK");
-  app.add_option("--log-level", options.log_level, "debug, info, warn or error")
+  app.add_option("--log-level", options.log_level, "The lowest severity to log (default: info)")
       ->check(flags::IsMember({"debug", "info", "warn", "error"}));
-  app.add_option("--log-file", options.log_file, "Instead of stderr")->type_name("FILE");
+  app.add_option("--log-file", options.log_file, "Write the log to this file instead of stderr")
+      ->type_name("FILE");
+  app.example("homeportd --config /etc/homeport/cluster.toml --region sh");
   if (const auto exit_code = app.Parse(argc, argv)) return *exit_code;
   options.replace = replace->count() > 0;
   const Status status = Serve(options);

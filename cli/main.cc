@@ -15,23 +15,28 @@ namespace {
 void AddGlobals(CommandLine& line) {
   flags::App& app = line.app;
   Globals& globals = line.globals;
-  app.description("Homeport: one messaging backend in several regions at once.");
+  app.description("Operate and use Homeport, a multi-region messaging backend.");
   app.require_subcommand(1);
   app.fallthrough();
   app.set_version_flag("--version", fmt::format("homeport {}", core::kVersion));
-  app.add_option("--data", globals.data, "The cluster's directory")->type_name("DIR");
-  app.add_option("--config", globals.config, "The cluster's configuration (or HOMEPORT_CONFIG)")
+  app.add_option("--data", globals.data, "Use the cluster in DIR, configured by DIR/cluster.toml")
+      ->type_name("DIR");
+  app.add_option("--config", globals.config,
+                 "Use this configuration file (default: $HOMEPORT_CONFIG)")
       ->type_name("FILE");
-  app.add_option("--via", globals.via, "Region to connect to first")->type_name("REGION");
+  app.add_option("--via", globals.via, "Connect to this region first")->type_name("REGION");
   const std::map<std::string, int> formats = {{"table", static_cast<int>(Format::kTable)},
                                               {"json", static_cast<int>(Format::kJson)}};
   const auto set_format = [&globals](int format) { globals.format = static_cast<Format>(format); };
-  app.add_choice("--output", formats, set_format, "table or json")->type_name("FORMAT");
-  app.add_option("--timeout", globals.timeout_s, "Of one call, retries included")
+  app.add_choice("--output", formats, set_format, "The output format: table or json")
+      ->type_name("FORMAT");
+  app.add_option("--timeout", globals.timeout_s, "The time limit for one call, including retries")
       ->type_name("SECONDS")
       ->check(flags::PositiveNumber());
-  app.add_flag("--verbose", globals.verbose, "Tell of redirects between regions");
-  app.footer("Options of every command: homeport --help");  // commands inherit it
+  app.add_flag("--verbose", globals.verbose,
+               "Report redirects and what the command is waiting for");
+  app.footer(
+      "For the options that every command accepts, run: homeport --help");  // commands inherit it
 }
 
 int Run(int argc, char** argv) {
@@ -46,9 +51,9 @@ int Run(int argc, char** argv) {
     add(line);
   }
   line.app.footer(
-      "First steps: homeport up --data ./cluster; then, in another terminal,\n"
+      "To get started, run `homeport up --data ./cluster`. Then, in another terminal, run:\n"
       "  homeport --data ./cluster user create alice --home sh\n"
-      "Everything else: docs/cli.md, docs/operations.md.");
+      "See docs/cli.md for the command reference and docs/operations.md for the runbooks.");
   if (const auto exit_code = line.app.Parse(argc, argv)) return *exit_code;
   return line.action();
 }

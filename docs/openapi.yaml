@@ -3,304 +3,307 @@ info:
   title: Homeport, one region's gateway
   version: "1"
   description: >
-    What clients may ask of a gateway, as docs/gateway.md tells. Ids are 64 bits and strings. Bytes are under their key when they are
-    UTF-8, else in base64. Every route can also be asked on the stream, by its operationId. router/api.cc has the same table; a test
-    compares the two.
+    The HTTP API of a gateway, which docs/gateway.md explains. Ids have 64 bits and are sent as
+    strings. Bytes that are valid UTF-8 appear under their own key, and other bytes appear in
+    base64. Every route can also be called on the WebSocket by its operationId. A test checks that
+    this file lists the same routes as the server.
 
-    Any region serves any request: one whose home is elsewhere is passed on, and its answer names that region in the header
-    `Homeport-Home`. MOVED (421) is the answer only when the home cannot be reached from here or is not in this front's configuration,
-    when the request was passed on three times already, on the stream, and to a request with the header `Homeport-Forward: no`.
+    Any region serves any request. If the request's home is another region, the gateway forwards it
+    and names that region in the response header `Homeport-Home`. The gateway returns MOVED (421)
+    only if the home is unreachable or missing from this HTTP frontend's configuration, if the
+    request has already been forwarded three times, if it arrived on the WebSocket, or if it has the
+    header `Homeport-Forward: no`.
 paths:
   /v1/hello:
     get:
       operationId: hello
-      summary: The cluster and its regions
+      summary: Returns the cluster and its regions
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Hello"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Hello"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/uins:
     post:
       operationId: new_uin
-      summary: A fresh uin of this region, the first of three steps that make an account
+      summary: Allocates a new uin in this region, as the first of the three steps that create an account
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Uin"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Uin"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/names:
     post:
       operationId: claim_name
-      summary: Binds a name to a uin, at the home of its partition; answers the uin it is bound to
+      summary: Binds an account name to a uin at the home of the name's partition, and returns the uin that the name is bound to
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ClaimName"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Uin"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Uin"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/names/{kind}/{name}:
     get:
       operationId: find
-      summary: The account of a name, as this region knows it
+      summary: Looks up an account by name in this region's copy
       parameters:
         - {name: kind, in: path, required: true, schema: {type: string, enum: [user, group]}}
         - {name: name, in: path, required: true, schema: {type: string}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Resolved"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Resolved"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/accounts:
     post:
       operationId: create
-      summary: Makes an account; or, with a uin, only creates the account of a uin whose name it is, where the uin was born
+      summary: Creates an account. With a uin, performs only the last step, in the region that allocated the uin; the name must already be bound to that uin
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/CreateAccount"}}}}
       responses:
         "200":
-          description: done; without a uin the account
+          description: Success. If the request has no uin, the response is the account
           content: {application/json: {schema: {oneOf: [{$ref: "#/components/schemas/Resolved"}, {$ref: "#/components/schemas/Changed"}]}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/accounts/{uin}:
     get:
       operationId: show
-      summary: An account, as this region knows it
+      summary: Looks up an account by uin in this region's copy
       parameters:
         - {name: uin, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Resolved"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Resolved"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/send:
     post:
       operationId: send
-      summary: Sends a message, at the home of its sender
+      summary: Sends a message through the sender's home region
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Send"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Sent"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Sent"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/sync:
     post:
       operationId: sync
-      summary: What a user has received since a snapshot, and the next snapshot
+      summary: Returns what a user has received since a sync token (`snapshot`), and the next token
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Sync"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Page"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Page"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/news:
     post:
       operationId: news
-      summary: Waits until a sync with this snapshot would bring something
+      summary: Waits until a sync with this sync token would return something new
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AwaitNews"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/News"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/News"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/handles:
     post:
       operationId: reserve_handle
-      summary: "Reserves a name that is unique in the whole cluster, at the home of its partition: the first of two steps"
+      summary: Reserves a handle (a name that is unique in the cluster) at the home of its partition, as the first of two steps
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ReserveHandle"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Claim"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Claim"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/handles/{name}:
     get:
       operationId: find_handle
-      summary: Whose a name is
+      summary: Returns the state and owner of a handle
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
-        - {name: latest, in: query, description: "by its home, not by the nearest copy", schema: {type: boolean}}
+        - {name: latest, in: query, description: "Read from the home region instead of the nearest copy", schema: {type: boolean}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Handle"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Handle"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/accounts/{owner}/handles:
     get:
       operationId: handles
-      summary: All names of a user or group
+      summary: Lists the handles of a user or group
       parameters:
         - {name: owner, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
-        - {name: latest, in: query, description: "by its home, not by the nearest copy", schema: {type: boolean}}
+        - {name: latest, in: query, description: "Read from the home region instead of the nearest copy", schema: {type: boolean}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Handles"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Handles"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/accounts/{owner}/handles/{name}:
     put:
       operationId: take_handle
-      summary: "Takes a reserved name, at the home of its owner: from then on it is its own"
+      summary: Takes ownership of a reserved handle at the owner's home region, as the second of two steps
       parameters:
         - {name: owner, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: name, in: path, required: true, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Claim"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
     delete:
       operationId: release_handle
-      summary: Gives a name up; for some time only its last owner or the heir may claim it
+      summary: Releases a handle. For a limited time, only its last owner or the account in `heir` may claim it
       parameters:
         - {name: owner, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: name, in: path, required: true, schema: {type: string}}
         - {name: heir, in: query, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/devices:
     post:
       operationId: register_device
-      summary: Gives a device of the user its number, the same again for the same install
+      summary: Registers a device and returns its number, which is always the same for the same `install`
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RegisterDevice"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/DeviceNumber"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/DeviceNumber"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/devices/{device}:
     delete:
       operationId: remove_device
-      summary: A device that is lost; nothing is kept for it any more
+      summary: Removes a device, so that messages are no longer kept for it
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: device, in: path, required: true, schema: {type: integer}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/profile:
     post:
       operationId: set_profile
-      summary: These fields of a user have these values; an empty value removes one
+      summary: Sets fields of a user's profile. An empty value removes the field
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SetProfile"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/recall:
     post:
       operationId: recall
-      summary: Takes a message back, at the home of its sender, while it is young
+      summary: Recalls a recent message through the sender's home region
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Recall"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/contacts/{peer}/ask:
     post:
       operationId: ask_contact
-      summary: Asks a user to be a contact, or accepts one that asks
+      summary: Sends a contact request, or accepts the peer's request
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: peer, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AskContact"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/contacts/{peer}:
     delete:
       operationId: delete_contact
-      summary: Ends a relation for both
+      summary: Ends the contact relation for both users
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: peer, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/contacts/{peer}/block:
     post:
       operationId: block_contact
-      summary: What the peer sends is refused, or no longer
+      summary: Blocks or unblocks everything that the peer sends
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: peer, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BlockContact"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/contacts/{peer}/remark:
     post:
       operationId: remark_contact
-      summary: Words of the user's own about the peer
+      summary: Sets the user's own note about the peer
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: peer, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RemarkContact"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/read:
     post:
       operationId: mark_read
-      summary: The user has read a conversation through a place in its inbox; one to one, the other user hears of it
+      summary: Marks a conversation as read up to a position in the user's inbox. In a one-to-one conversation, the peer gets a read receipt
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/MarkRead"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups:
     post:
       operationId: create_group
-      summary: As create, of a group that a user owns
+      summary: Creates a group that a user owns, in the same way as `create` with a uin
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/CreateGroup"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/rename:
     post:
       operationId: rename_group
-      summary: Gives a group a title; by its owner, as what follows
+      summary: Sets a group's title. Only the owner may do this
       parameters:
         - {name: group, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RenameGroup"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/close:
     post:
       operationId: close_group
-      summary: Only the owner adds members, or anyone joins again
+      summary: Closes a group so that only the owner can add members, or opens it to anyone. Only the owner may do this
       parameters:
         - {name: group, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/CloseGroup"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/members/{user}:
     delete:
       operationId: remove_member
-      summary: Removes a member
+      summary: Removes a member from a group. Only the owner may do this
       parameters:
         - {name: group, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: by, in: query, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/transfer:
     post:
       operationId: transfer_group
-      summary: Makes another member the owner
+      summary: Makes another member the owner of a group. Only the owner may do this
       parameters:
         - {name: group, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/TransferGroup"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/records/{table}:
     post:
       operationId: records
-      summary: What changed of a user's records in a team's table since a snapshot, and the next snapshot
+      summary: Returns the changes to a user's records in an application-defined table since a sync token, and the next token
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: table, in: path, required: true, schema: {$ref: "#/components/schemas/RecordTable"}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SyncRecords"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Records"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Records"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/records/{table}/{key}:
     put:
       operationId: put_record
-      summary: The record of this key has this value
+      summary: Creates or replaces the record with this key
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: table, in: path, required: true, schema: {$ref: "#/components/schemas/RecordTable"}}
@@ -308,78 +311,78 @@ paths:
         - {$ref: "#/components/parameters/Once"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PutRecord"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
     delete:
       operationId: delete_record
-      summary: There is no record of this key any more
+      summary: Deletes the record with this key
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: table, in: path, required: true, schema: {$ref: "#/components/schemas/RecordTable"}}
         - {name: key, in: path, required: true, schema: {type: string, minLength: 1}}
         - {$ref: "#/components/parameters/Once"}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/join:
     post:
       operationId: join
-      summary: Makes a user a member, at the home of the group
+      summary: Joins a user to a group, at the group's home region
       parameters:
         - {name: group, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Member"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/leave:
     post:
       operationId: leave
-      summary: Ends a membership
+      summary: Ends a user's membership of a group
       parameters:
         - {name: group, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Member"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/members:
     get:
       operationId: members
-      summary: Members in the order of their uins, a page of them
+      summary: Returns one page of a group's members, ordered by uin
       parameters:
         - {name: group, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: after, in: query, required: false, schema: {$ref: "#/components/schemas/Id"}}
         - {name: limit, in: query, required: false, schema: {type: integer, maximum: 1000}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Members"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Members"}}}}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: add_member
-      summary: Adds a member
+      summary: Adds a member to a group. Only the owner may do this
       parameters:
         - {name: group, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AddMember"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/sequenced:
     post:
       operationId: sequenced
-      summary: The place of a message in its group
+      summary: Returns the position of a message in its group
       parameters:
         - {name: group, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AwaitSequenced"}}}}
       responses:
-        "200": {description: done, content: {application/json: {schema: {$ref: "#/components/schemas/Sequenced"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Sequenced"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /v1/stream:
     get:
       operationId: stream
-      summary: A WebSocket for requests and for news (docs/gateway.md, "The stream")
+      summary: Opens a WebSocket for requests and notifications (see docs/gateway.md)
       responses:
-        "101": {description: the WebSocket is open}
+        "101": {description: "The WebSocket is open"}
         default: {$ref: "#/components/responses/Problem"}
 components:
   parameters:
@@ -387,12 +390,14 @@ components:
       name: client_message_id
       in: query
       description: >
-        A number that the client chose for this one change; it may also stand in the body. A change that comes again under it, however late, is
-        not made again and gets the first answer, while it is among the last 128 of the user or group. Without one it is made each time.
+        An idempotency key that the client chooses for this change. It may also be given in the
+        body. If a change is repeated with the same key, however much later, it is not applied again
+        and returns the first response, provided that it is among the last 128 changes of the user
+        or group. Without a key, the change is applied every time.
       schema: {$ref: "#/components/schemas/Id"}
   responses:
     Problem:
-      description: RFC 9457; what it means is in docs/gateway.md
+      description: An error in the format of RFC 9457. docs/gateway.md explains the error codes
       content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}
   schemas:
     Id: {type: string, pattern: "^[0-9]{1,20}$", example: "281474976710657"}
@@ -439,7 +444,7 @@ components:
       properties: {claim: {$ref: "#/components/schemas/Id"}, proof: {$ref: "#/components/schemas/Id"}}
     Handle:
       type: object
-      description: null when nobody ever claimed it
+      description: "`handle` is null if the handle has never been claimed"
       properties:
         handle:
           type: object
@@ -458,29 +463,29 @@ components:
           type: array
           items:
             type: object
-            description: lost_to, when another one had the name first
+            description: "`lost_to` is present if another account's earlier claim won the handle"
             properties: {name: {type: string}, since: {type: string, format: date-time}, lost_to: {$ref: "#/components/schemas/Id"}}
     RegisterDevice:
       type: object
       required: [install]
-      description: name, or name_base64. install is a random number that the device made once
+      description: Give `name` or `name_base64`. `install` is a random number that the device generates once and keeps
       properties: {install: {$ref: "#/components/schemas/Id"}, name: {type: string}, name_base64: {type: string}}
     Field:
       type: object
-      description: name or name_base64; value or base64
+      description: The name is in `name` or `name_base64`, and the value is in `value` or `base64`
       properties: {name: {type: string}, name_base64: {type: string}, value: {type: string}, base64: {type: string}}
     SetProfile: {type: object, required: [profile], properties: {profile: {type: array, maxItems: 32, items: {$ref: "#/components/schemas/Field"}}}}
     Recall:
       type: object
       required: [from, client_message_id]
       properties: {from: {$ref: "#/components/schemas/Id"}, client_message_id: {$ref: "#/components/schemas/Id"}}
-    AskContact: {type: object, description: words that go with it, properties: {text: {type: string}, base64: {type: string}}}
+    AskContact: {type: object, description: "A message to send with the contact request", properties: {text: {type: string}, base64: {type: string}}}
     BlockContact: {type: object, properties: {blocked: {type: boolean, default: true}}}
-    RemarkContact: {type: object, description: one of the two, properties: {remark: {type: string}, remark_base64: {type: string}}}
+    RemarkContact: {type: object, description: "Give `remark` or `remark_base64`", properties: {remark: {type: string}, remark_base64: {type: string}}}
     CreateGroup:
       type: object
       required: [uin, owner]
-      description: name, or name_base64. The uin is new and its name claimed, as for create
+      description: Give `name` or `name_base64`. As for `create`, the uin must be new and the name must already be bound to it
       properties:
         uin: {$ref: "#/components/schemas/Id"}
         name: {type: string}
@@ -491,7 +496,7 @@ components:
     RenameGroup:
       type: object
       required: [by]
-      description: title, or title_base64
+      description: Give `title` or `title_base64`
       properties: {by: {$ref: "#/components/schemas/Id"}, title: {type: string}, title_base64: {type: string}}
     CloseGroup: {type: object, required: [by], properties: {by: {$ref: "#/components/schemas/Id"}, closed: {type: boolean, default: true}}}
     AddMember: {type: object, required: [by, user], properties: {by: {$ref: "#/components/schemas/Id"}, user: {$ref: "#/components/schemas/Id"}}}
@@ -500,11 +505,11 @@ components:
     SyncRecords:
       type: object
       properties:
-        snapshot: {type: string, description: of the answer before; empty begins at the beginning}
+        snapshot: {type: string, description: "The sync token of the previous response. An empty token starts from the beginning"}
         items_max: {type: integer}
         bytes_max: {type: integer}
-        wait_ms: {type: integer, maximum: 300000, description: held as long as there is nothing; at most 30000 counts}
-    PutRecord: {type: object, description: value or base64; up to 64 KiB, properties: {value: {type: string}, base64: {type: string}}}
+        wait_ms: {type: integer, maximum: 300000, description: "How long to hold the request while there is nothing to return. The server waits at most 30000 ms"}
+    PutRecord: {type: object, description: "Give `value` or `base64`, up to 64 KiB", properties: {value: {type: string}, base64: {type: string}}}
     Records:
       type: object
       properties:
@@ -514,32 +519,32 @@ components:
             type: object
             properties: {key: {type: string}, key_base64: {type: string}, deleted: {type: boolean}, value: {type: string}, base64: {type: string}, changed_at: {type: string, format: date-time}}
         snapshot: {type: string}
-        more: {type: boolean, description: ask again at once}
-    Place: {type: string, pattern: "^[0-9]+[.][0-9]+[.][0-9]+$", example: "0.0.17", description: of a message in its reader's inbox}
+        more: {type: boolean, description: "If true, more data is waiting, so send the next request immediately"}
+    Place: {type: string, pattern: "^[0-9]+[.][0-9]+[.][0-9]+$", example: "0.0.17", description: "The position of a message in its recipient's inbox"}
     MarkRead:
       type: object
       required: [with, through]
-      description: with is a user or a group
+      description: "`with` is the uin of a user or group"
       properties: {with: {$ref: "#/components/schemas/Id"}, through: {$ref: "#/components/schemas/Place"}}
     DeviceNumber: {type: object, properties: {device: {type: integer}}}
     Changed: {type: object, required: [changed], properties: {changed: {type: boolean}}}
     ClaimName:
       type: object
       required: [kind, uin]
-      description: name, or name_base64
+      description: Give `name` or `name_base64`
       properties: {kind: {$ref: "#/components/schemas/Kind"}, name: {type: string}, name_base64: {type: string}, uin: {$ref: "#/components/schemas/Id"}}
     CreateAccount:
       type: object
       required: [kind]
-      description: name, or name_base64; a uin, or what follows it. Without a uin not on the stream
+      description: Give `name` or `name_base64`, and either `uin` or the optional `home`, `handle` and `client_message_id`. On the WebSocket, `uin` is required
       properties:
         kind: {$ref: "#/components/schemas/Kind"}
         name: {type: string}
         name_base64: {type: string}
         uin: {$ref: "#/components/schemas/Id"}
-        home: {type: string, description: "a region; else the one that is asked"}
-        handle: {type: string, description: a name that is unique in the whole cluster}
-        client_message_id: {allOf: [{$ref: "#/components/schemas/Id"}], description: "a random number; the same again answers the same account"}
+        home: {type: string, description: "The home region. The default is the region that receives the request"}
+        handle: {type: string, description: "A handle to claim, which is a name that is unique in the cluster"}
+        client_message_id: {allOf: [{$ref: "#/components/schemas/Id"}], description: "A random idempotency key. Repeating the request with the same key returns the same account"}
     Account:
       type: object
       nullable: true
@@ -551,25 +556,25 @@ components:
         home: {type: string}
         epoch: {$ref: "#/components/schemas/Epoch"}
         created_at: {type: string, format: date-time}
-        members: {type: integer, description: of a group}
-        owner: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "of a group; null, nobody"}
-        title: {type: string, description: of a group}
+        members: {type: integer, description: "The number of members (groups only)"}
+        owner: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "The owner, or null if there is none (groups only)"}
+        title: {type: string, description: "The title (groups only)"}
         title_base64: {type: string}
-        closed: {type: boolean, description: of a group; only its owner adds members}
+        closed: {type: boolean, description: "If true, only the owner can add members (groups only)"}
         profile:
           type: array
-          description: of a user
+          description: The profile fields (users only)
           items: {$ref: "#/components/schemas/Field"}
     Resolved:
       type: object
       required: [account, bound]
       properties:
         account: {$ref: "#/components/schemas/Account"}
-        bound: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: the name is bound to it; its account is not known here}
+        bound: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "The uin that the name is bound to, if this region does not know its account"}
     Send:
       type: object
       required: [from, client_message_id]
-      description: to or group; text or base64, up to 64 KiB. The same client message id again is the same message, for a month
+      description: Give `to` or `group`, and `text` or `base64` (up to 64 KiB). For a month, a request with the same client message id counts as the same message
       properties:
         from: {$ref: "#/components/schemas/Id"}
         client_message_id: {$ref: "#/components/schemas/Id"}
@@ -583,17 +588,17 @@ components:
       required: [user]
       properties:
         user: {$ref: "#/components/schemas/Id"}
-        device: {type: integer, maximum: 65535, description: 0 acknowledges nothing}
-        snapshot: {type: string, description: of the answer before; empty begins at the beginning}
+        device: {type: integer, maximum: 65535, description: "The device number. Device 0 acknowledges nothing"}
+        snapshot: {type: string, description: "The sync token of the previous response. An empty token starts from the beginning"}
         items_max: {type: integer}
         bytes_max: {type: integer}
-        wait_ms: {type: integer, maximum: 300000, description: held as long as there is nothing; at most 30000 counts}
+        wait_ms: {type: integer, maximum: 300000, description: "How long to hold the request while there is nothing to return. The server waits at most 30000 ms"}
     Page:
       type: object
       properties:
         snapshot: {type: string}
-        more: {type: boolean, description: ask again at once}
-        account: {allOf: [{$ref: "#/components/schemas/Account"}], description: "when it changed, with its devices"}
+        more: {type: boolean, description: "If true, more data is waiting, so send the next request immediately"}
+        account: {allOf: [{$ref: "#/components/schemas/Account"}], description: "Present, together with `devices`, if the account changed"}
         devices:
           type: array
           items:
@@ -607,11 +612,12 @@ components:
         lost_names:
           type: array
           description: >-
-            with the account, if there are any: unique names that the user was told to have, and that somebody else turned out to have had first,
-            after a region was taken over. To be shown to the user, who may choose another; each stays until it is released
+            Returned with `account`, if there are any. These are handles that the user was granted,
+            but that an earlier claim by another account won after a failover. Show them to the
+            user, who may choose another handle. Each stays in the list until it is released.
           items: {type: object, properties: {name: {type: string}, owner: {$ref: "#/components/schemas/Id"}}}
-        contacts: {type: array, items: {$ref: "#/components/schemas/Contact"}, description: those that changed}
-        conversations: {type: array, items: {$ref: "#/components/schemas/Conversation"}, description: those whose positions changed}
+        contacts: {type: array, items: {$ref: "#/components/schemas/Contact"}, description: "The contacts that changed"}
+        conversations: {type: array, items: {$ref: "#/components/schemas/Conversation"}, description: "The conversations whose positions changed"}
         messages: {type: array, items: {$ref: "#/components/schemas/Message"}}
     Conversation:
       type: object
@@ -622,10 +628,10 @@ components:
         read:
           type: object
           nullable: true
-          description: how far the user has read; id is null in a group, and where it is not known any more; seq is of a group
+          description: How far the user has read. `id` is null in a group or if it is no longer known. `seq` applies only to a group
           properties: {place: {$ref: "#/components/schemas/Place"}, id: {$ref: "#/components/schemas/IdOrNull"}, seq: {type: integer}}
-        peer_read: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "of the user's messages, the last one that the peer has read"}
-        peer_delivered: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: the last one that a device of the peer has}
+        peer_read: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "The id of the last of the user's messages that the peer has read"}
+        peer_delivered: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "The id of the last of the user's messages that reached a device of the peer"}
     Contact:
       type: object
       properties:
@@ -649,50 +655,50 @@ components:
         group: {$ref: "#/components/schemas/IdOrNull"}
         group_name: {type: string}
         group_name_base64: {type: string}
-        to: {allOf: [{$ref: "#/components/schemas/Id"}], description: "of a one-to-one message that the user sent itself, on whatever device: to whom"}
+        to: {allOf: [{$ref: "#/components/schemas/Id"}], description: "The recipient of a one-to-one message that this user sent from any device"}
         to_name: {type: string}
         to_name_base64: {type: string}
-        client_message_id: {allOf: [{$ref: "#/components/schemas/Id"}], description: "as its sender gave it: by this a device knows what it sent itself"}
-        seq: {type: integer, description: "in the group; one to one, in the reader's inbox"}
+        client_message_id: {allOf: [{$ref: "#/components/schemas/Id"}], description: "The id that the sender chose. A device uses it to recognise the messages that it sent"}
+        seq: {type: integer, description: "The position in the group, or in the recipient's inbox for a one-to-one message"}
         place: {$ref: "#/components/schemas/Place"}
-        sent: {type: string, pattern: "^[0-9]+[.][0-9]+[.][0-9]+$", example: "0.3.7340033", description: "its place among all that its sender sent, on whatever side of a move: compare the three numbers, one after the other. Not there for an event, and for what is expired"}
+        sent: {type: string, pattern: "^[0-9]+[.][0-9]+[.][0-9]+$", example: "0.3.7340033", description: "The position among all messages of the sender, even across a migration. Compare the three numbers from left to right. Absent for events and expired messages"}
         sent_at: {type: string, format: date-time}
         text: {type: string}
         base64: {type: string}
-        event: {type: string, enum: [created, renamed, joined, left, added, removed, transferred, closed, opened], description: what sender did to the group; no message}
+        event: {type: string, enum: [created, renamed, joined, left, added, removed, transferred, closed, opened], description: "Present if this item is a group event instead of a message. It says what the sender did to the group"}
         subject: {$ref: "#/components/schemas/Id"}
         subject_name: {type: string}
         subject_name_base64: {type: string}
         title: {type: string}
         title_base64: {type: string}
-        recalled: {type: boolean, description: its body is gone}
-        recall: {type: boolean, description: the message of this id is recalled}
-        expired: {type: boolean, description: "the group keeps it no more: only group, seq and place are known"}
+        recalled: {type: boolean, description: "The message was recalled and its body is gone"}
+        recall: {type: boolean, description: "This item is a notice that the message with this id was recalled"}
+        expired: {type: boolean, description: "The group no longer keeps the message, so only `group`, `seq` and `place` are valid"}
     AwaitNews:
       type: object
       required: [user]
       properties:
         user: {$ref: "#/components/schemas/Id"}
         device: {type: integer, maximum: 65535}
-        snapshot: {type: string, description: "of a sync's answer; acknowledges what it covers, as in a sync"}
+        snapshot: {type: string, description: "The sync token of a sync response. As in a sync, it acknowledges everything that it covers"}
         wait_ms: {type: integer, maximum: 300000}
         records:
           type: array
           maxItems: 64
-          description: tables of records, and how far the device has them
+          description: The record tables to watch, each with the device's sync token
           items: {type: object, required: [table], properties: {table: {$ref: "#/components/schemas/RecordTable"}, snapshot: {type: string}}}
     News:
       type: object
       properties:
         news: {type: boolean}
         replaced: {type: boolean}
-        records: {type: array, items: {$ref: "#/components/schemas/RecordTable"}, description: tables that have something}
+        records: {type: array, items: {$ref: "#/components/schemas/RecordTable"}, description: "The tables that have changes"}
     Member: {type: object, required: [user], properties: {user: {$ref: "#/components/schemas/Id"}}}
     Members:
       type: object
       properties:
         members: {type: array, items: {$ref: "#/components/schemas/Id"}}
-        next: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "the next page begins after this; null, there is none"}
+        next: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "The value to pass as `after` for the next page, or null on the last page"}
     AwaitSequenced:
       type: object
       required: [sender, client_message_id]

@@ -140,13 +140,15 @@ int List(const Globals& globals, const std::string& prefix) {
 
 void AddCoordination(CommandLine& line) {
   const Globals& globals = line.globals;
-  flags::App* noun =
-      line.AddNoun("coordination", "What all regions must agree on, and where it is");
-  line.Add(noun, "status", "Whether the store answers, its members, and how much it has",
-           [&globals] { return ShowStatus(globals); });
+  flags::App* noun = line.AddNoun("coordination", "Inspect the coordination store");
+  line.Add(noun, "status", "Show whether the coordination store responds, its size and members",
+           [&globals] { return ShowStatus(globals); })
+      ->example("homeport coordination status");
   const auto prefix = std::make_shared<std::string>();
-  line.Add(noun, "list", "Its rows", [&globals, prefix] { return List(globals, *prefix); })
-      ->add_option("prefix", *prefix, "Only keys that begin so")
+  line.Add(noun, "list", "List the rows of the coordination store",
+           [&globals, prefix] { return List(globals, *prefix); })
+      ->example("homeport coordination list")
+      ->add_option("prefix", *prefix, "List only the keys that begin with this prefix")
       ->type_name("PREFIX");
 }
 

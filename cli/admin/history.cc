@@ -145,9 +145,12 @@ void AddHistory(CommandLine& line) {
   const auto act = [&globals, number] {
     return number->has_value() ? Show(globals, **number) : List(globals);
   };
-  flags::App* noun = line.Add(&line.app, "history", "What operators did, and what came of it", act);
-  flags::App* show = line.Add(noun, "show", "One record of it", act);
-  show->add_option("number", *number)->required();
+  flags::App* noun =
+      line.Add(&line.app, "history", "List the journal of admin commands and their outcomes", act);
+  flags::App* show = line.Add(noun, "show", "Show one journal record in full", act);
+  show->example("homeport history show 12");
+  show->add_option("number", *number, "The record number, as shown by `history`")->required();
+  noun->example("homeport history");
 }
 
 }  // namespace homeport::cli

@@ -347,31 +347,39 @@ int Switch(const Globals& globals, const Options& options, const char* verb, Reg
 void AddRegion(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  flags::App* noun = line.AddNoun("region", "Orders of whole regions");
+  flags::App* noun = line.AddNoun("region", "Add, drain, block, fail over and restore regions");
   const auto add = [&](const char* verb, const char* help, std::function<int()> act) {
     flags::App* app = line.Add(noun, verb, help, std::move(act));
-    app->add_option("region", options->region)->required()->type_name("REGION");
+    app->add_option("region", options->region, "The name of the region")
+        ->required()
+        ->type_name("REGION");
     return app;
   };
-  flags::App* drain = add("drain", "Move all its users and groups away, and take no new ones",
+  flags::App* drain = add("drain",
+                          "Move all users, groups and handle partitions out of a region, and\n"
+                          "stop it from accepting new users",
                           [&globals, options] { return Drain(globals, *options); });
-  drain->add_option("--to", options->to, "Their new homes, with commas between")
+  drain->example("homeport region drain sh --to hk,ca --rate 200/s");
+  drain->add_option("--to", options->to, "The destination regions, separated by commas")
       ->required()
       ->type_name("REGIONS");
   drain
       ->add_option("--list", options->list,
-                   "Where it is kept who lived there, for `refill`; without it beside cluster.toml")
+                   "The file that records the moved accounts for `region refill`\n"
+                   "(default: drained-REGION.txt beside cluster.toml)")
       ->type_name("FILE");
   AddRate(drain, &options->rate);
-  add("undrain", "Take new users again", [&globals, options] {
+  add("undrain", "Cancel a drain and let the region accept new users again", [&globals, options] {
     return Switch(globals, *options, "region undrain", RegionOrder::kDrain, false);
-  });
-  add("block", "Send no clients there, and serve none there", [&globals, options] {
-    return Switch(globals, *options, "region block", RegionOrder::kBlock, true);
-  });
-  add("unblock", "Serve its users there again", [&globals, options] {
+  })->example("homeport region undrain sh");
+  add("block", "Stop sending clients to a region and stop it from serving any",
+      [&globals, options] {
+        return Switch(globals, *options, "region block", RegionOrder::kBlock, true);
+      })
+      ->example("homeport region block sh");
+  add("unblock", "Let a blocked region serve clients again", [&globals, options] {
     return Switch(globals, *options, "region unblock", RegionOrder::kBlock, false);
-  });
+  })->example("homeport region unblock sh");
   AddRegionAdd(line, noun);
   AddRegionMake(line, noun);
   AddRegionKill(line, noun);

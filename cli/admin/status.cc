@@ -431,8 +431,9 @@ int Show(const Globals& globals) {
 }  // namespace
 
 void AddStatus(CommandLine& line) {
-  line.Add(&line.app, "status", "Regions, replicas, streams, lag",
-           [&globals = line.globals] { return Show(globals); });
+  line.Add(&line.app, "status", "Show the regions, replicas, replication lag and processes",
+           [&globals = line.globals] { return Show(globals); })
+      ->example("homeport status --data ./cluster");
 }
 
 }  // namespace homeport::cli

@@ -245,9 +245,10 @@ int VerifyCluster(const Globals& globals, int wait_s) {
 void AddVerify(CommandLine& line) {
   const auto wait_s = std::make_shared<int>(300);
   flags::App* verify =
-      line.Add(&line.app, "verify", "Compare what the regions hold",
+      line.Add(&line.app, "verify", "Check that all regions hold the same data",
                [&globals = line.globals, wait_s] { return VerifyCluster(globals, *wait_s); });
-  verify->add_option("--wait", *wait_s, "For all to be replayed")
+  verify->example("homeport verify --wait 60");
+  verify->add_option("--wait", *wait_s, "How long to wait for every region to apply every stream")
       ->type_name("SECONDS")
       ->capture_default_str();
 }

@@ -362,91 +362,121 @@ int BenchMigrations(const Globals& globals, const MigrationsOptions& options) {
 
 void AddMigrationsBench(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<MigrationsOptions>();
-  flags::App* moves = line.Add(
-      noun, "migrations", "Users from one region to another, and the pause of one's writes",
-      [&globals = line.globals, options] { return BenchMigrations(globals, *options); });
-  moves->add_option("--users", options->users, "Moved as fast as it goes")
+  flags::App* moves =
+      line.Add(noun, "migrations",
+               "Measure how fast users move between regions, and how long a move\n"
+               "pauses a user's writes",
+               [&globals = line.globals, options] { return BenchMigrations(globals, *options); });
+  moves->example("homeport bench migrations --users 5000 --wan");
+  moves->add_option("--users", options->users, "The number of users to move as fast as possible")
       ->capture_default_str()
       ->check(flags::PositiveNumber());
-  moves->add_option("--inflight", options->in_flight, "Moves in flight")
+  moves->add_option("--inflight", options->in_flight, "The maximum number of moves in flight")
       ->capture_default_str()
       ->check(flags::PositiveNumber());
-  moves->add_option("--watched", options->watched, "Moved one by one, writing")
+  moves
+      ->add_option("--watched", options->watched,
+                   "The number of users to move one at a time while they write")
       ->capture_default_str()
       ->check(flags::PositiveNumber());
   moves->add_flag("--wan", options->wan,
-                  "With a WAN box between the regions, 15 ms each way, of a temporary cluster");
-  moves->add_option("--from", options->from)->type_name("REGION");
-  moves->add_option("--to", options->to)->type_name("REGION");
+                  "Put the temporary cluster's two regions 15 ms apart each way");
+  moves
+      ->add_option("--from", options->from,
+                   "The region to move users from (default: the first region)")
+      ->type_name("REGION");
+  moves->add_option("--to", options->to, "The region to move users to (default: the second region)")
+      ->type_name("REGION");
 }
 
 void AddQueueBench(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<QueueOptions>();
   flags::App* queue =
-      line.Add(noun, "queue", "Entries committed to three replica processes",
+      line.Add(noun, "queue", "Measure commit throughput and latency with three replica processes",
                [&globals = line.globals, options] { return BenchQueue(globals, *options); });
-  queue->add_option("--size", options->size, "Bytes of an entry")->capture_default_str();
-  queue->add_option("--inflight", options->in_flight, "Entries in flight")->capture_default_str();
-  queue->add_option("--seconds", options->seconds, "Measured")->capture_default_str();
-  queue->add_option("--warmup", options->warmup, "Seconds before it")->capture_default_str();
-  queue->add_option("--readers", options->readers, "Readers that follow the stream meanwhile")
+  queue->example("homeport bench queue --size 1024 --seconds 10");
+  queue->add_option("--size", options->size, "The size of an entry in bytes")
       ->capture_default_str();
-  queue->add_option("--kill", options->kill, "What is killed half way through")
+  queue->add_option("--inflight", options->in_flight, "The maximum number of entries in flight")
+      ->capture_default_str();
+  queue->add_option("--seconds", options->seconds, "The duration of the measurement in seconds")
+      ->capture_default_str();
+  queue->add_option("--warmup", options->warmup, "Seconds to run before the measurement starts")
+      ->capture_default_str();
+  queue
+      ->add_option("--readers", options->readers,
+                   "The number of readers that follow the stream during the run")
+      ->capture_default_str();
+  queue->add_option("--kill", options->kill, "Kill a replica or the writer halfway through the run")
       ->check(flags::IsMember({"replica", "writer"}));
-  queue->add_option("--entries", options->entries, "Stop once so many are committed");
-  queue->add_flag("--keep-all", options->keep_all, "Trim nothing: what a long log costs");
+  queue->add_option("--entries", options->entries, "Stop after this many entries are committed");
+  queue->add_flag("--keep-all", options->keep_all,
+                  "Trim nothing, to measure the cost of a long log");
   queue->add_flag("--limits", options->limits,
-                  "Then what disk (fio) and network (ZeroMQ) do alone, for comparison");
-  queue->add_option("--dir", options->dir, "On whose disk; default: the temporary directory")
+                  "Also measure the disk (fio) and the network (ZeroMQ) alone");
+  queue
+      ->add_option("--dir", options->dir,
+                   "Store the replicas' data here (default: the temporary directory)")
       ->type_name("DIR");
 }
 
 void AddMessagesBench(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<MessagesOptions>();
   flags::App* messages =
-      line.Add(noun, "messages", "User to user, in a region and across two",
+      line.Add(noun, "messages", "Measure messaging within one region and between two regions",
                [&globals = line.globals, options] { return BenchMessages(globals, *options); });
-  messages->add_option("--size", options->size, "Bytes of a body")->capture_default_str();
-  messages->add_option("--inflight", options->in_flight, "Messages in flight")
+  messages->example("homeport bench messages --rate 1000 --seconds 10 --wan");
+  messages->add_option("--size", options->size, "The size of a message body in bytes")
+      ->capture_default_str();
+  messages->add_option("--inflight", options->in_flight, "The maximum number of messages in flight")
       ->capture_default_str()
       ->check(flags::PositiveNumber());
-  messages->add_option("--senders", options->senders)
+  messages->add_option("--senders", options->senders, "The number of users who send")
       ->capture_default_str()
       ->check(flags::PositiveNumber());
-  messages->add_option("--receivers", options->receivers)
+  messages->add_option("--receivers", options->receivers, "The number of users who receive")
       ->capture_default_str()
       ->check(flags::PositiveNumber());
-  messages->add_option("--seconds", options->seconds, "Measured")->capture_default_str();
+  messages->add_option("--seconds", options->seconds, "The duration of the measurement in seconds")
+      ->capture_default_str();
   messages->add_option("--rate", options->rate,
-                       "Messages/s; default: as fast as they are answered");
-  messages->add_flag("--poisson", options->poisson, "At random times, not evenly")->needs("--rate");
-  messages->add_option("--group", options->group, "All to one group of so many members");
+                       "Messages to send per second (default: as many as possible)");
+  messages
+      ->add_flag("--poisson", options->poisson, "Send at random times instead of at even intervals")
+      ->needs("--rate");
+  messages->add_option("--group", options->group,
+                       "Send every message to one group with this many members");
   messages->add_option("--stored", options->stored,
-                       "Inbox items of others that the receivers' region gets first");
+                       "First store this many inbox items of other users in the receivers'\n"
+                       "region");
   messages->add_flag("--settle", options->settle,
-                     "After --stored, wait until all regions have replayed and compacted them");
+                     "Wait until all regions have replayed and compacted the --stored items");
   messages->add_flag("--notified", options->notified,
-                     "Receivers wait for notifications, and sync then");
+                     "Make receivers wait for a notification and then sync");
   messages->add_flag("--wan", options->wan,
-                     "Of the temporary cluster: its regions, sh and hk, see one another through a "
-                     "WAN box, 15 ms one way");
-  messages->add_option("--from", options->from, "Home of the senders")->type_name("REGION");
-  messages->add_option("--to", options->to, "Home of the receivers")->type_name("REGION");
+                     "Put the temporary cluster's regions, sh and hk, 15 ms apart each way");
+  messages->add_option("--from", options->from, "The senders' home region")->type_name("REGION");
+  messages->add_option("--to", options->to, "The receivers' home region")->type_name("REGION");
 }
 
 void AddSyncBench(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<SyncOptions>();
   flags::App* sync =
-      line.Add(noun, "sync", "All that waits for a client that has nothing",
+      line.Add(noun, "sync", "Measure how fast clients sync a backlog from the beginning",
                [&globals = line.globals, options] { return BenchSync(globals, *options); });
-  sync->add_option("--messages", options->messages, "That wait, over all readers")
+  sync->example("homeport bench sync --messages 100000 --readers 4");
+  sync->add_option("--messages", options->messages,
+                   "The number of messages in the backlog, across all readers")
       ->capture_default_str()
       ->check(flags::PositiveNumber());
-  sync->add_option("--readers", options->readers, "Users that sync at the same time")
+  sync->add_option("--readers", options->readers, "The number of users who sync at the same time")
       ->capture_default_str()
       ->check(flags::PositiveNumber());
-  sync->add_option("--size", options->size, "Bytes of a body")->capture_default_str();
-  sync->add_option("--region", options->region)->type_name("REGION");
+  sync->add_option("--size", options->size, "The size of a message body in bytes")
+      ->capture_default_str();
+  sync->add_option("--region", options->region,
+                   "The readers' home region (default: the first region)")
+      ->type_name("REGION");
 }
 
 // What `bench queue` starts three of.
@@ -472,7 +502,7 @@ void AddBenchEcho(CommandLine& line, flags::App* noun) {
 }  // namespace
 
 void AddBench(CommandLine& line) {
-  flags::App* noun = line.AddNoun("bench", "Measure; bench/README.md");
+  flags::App* noun = line.AddNoun("bench", "Run benchmarks (see bench/README.md)");
   AddQueueBench(line, noun);
   AddMessagesBench(line, noun);
   AddSyncBench(line, noun);

@@ -91,29 +91,41 @@ int BenchIds(const Globals& globals, const IdsOptions& options) {
 void AddNamesBench(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<NamesOptions>();
   flags::App* names =
-      line.Add(noun, "names", "Claims of unique names",
+      line.Add(noun, "names", "Measure handle claims and lookups",
                [&globals = line.globals, options] { return BenchNames(globals, *options); });
-  names->add_option("--users", options->users, "Each claims as many as one may have")
+  names->example("homeport bench names --users 1000");
+  names
+      ->add_option("--users", options->users,
+                   "The number of users. Each claims as many handles as it may own")
       ->capture_default_str()
       ->check(flags::PositiveNumber());
-  names->add_option("--inflight", options->in_flight, "Claims in flight")
+  names->add_option("--inflight", options->in_flight, "The maximum number of claims in flight")
       ->capture_default_str()
       ->check(flags::PositiveNumber());
-  names->add_option("--region", options->region, "Home of the users")->type_name("REGION");
+  names
+      ->add_option("--region", options->region,
+                   "The users' home region (default: the first region)")
+      ->type_name("REGION");
   names->add_flag("--wan", options->wan,
-                  "With a WAN box between the regions, 15 ms each way, of a temporary cluster");
-  names->add_option("--at", options->at, "Only names whose partition was born there")
+                  "Put the temporary cluster's two regions 15 ms apart each way");
+  names->add_option("--at", options->at, "Use only handles whose partition started in this region")
       ->type_name("REGION");
 }
 
 void AddIdsBench(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<IdsOptions>();
   flags::App* ids =
-      line.Add(noun, "ids", "Ids in blocks, and out of a block",
+      line.Add(noun, "ids", "Measure id allocation, in blocks and singly from a block",
                [&globals = line.globals, options] { return BenchIds(globals, *options); });
-  ids->add_option("--block", options->block)->capture_default_str()->check(flags::PositiveNumber());
-  ids->add_option("--seconds", options->seconds, "Measured")->capture_default_str();
-  ids->add_option("--region", options->region)->type_name("REGION");
+  ids->example("homeport bench ids --block 1000 --seconds 5");
+  ids->add_option("--block", options->block, "The number of ids in a block")
+      ->capture_default_str()
+      ->check(flags::PositiveNumber());
+  ids->add_option("--seconds", options->seconds, "The duration of the measurement in seconds")
+      ->capture_default_str();
+  ids->add_option("--region", options->region,
+                  "Allocate in this region (default: the first region)")
+      ->type_name("REGION");
 }
 
 }  // namespace homeport::cli

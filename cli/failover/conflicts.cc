@@ -335,16 +335,25 @@ void AddConflict(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
   flags::App* noun =
-      line.AddNoun("conflict", "What a dead region had changed, and somebody else since");
-  line.Add(noun, "list", "All that nobody decided yet", [&globals] { return List(globals); });
-  flags::App* show = line.Add(noun, "show", "Both values of one",
+      line.AddNoun("conflict",
+                   "Inspect and resolve conflicts: rows that a failed region changed and\n"
+                   "that were also changed after the failover");
+  line.Add(noun, "list", "List the unresolved conflicts", [&globals] { return List(globals); })
+      ->example("homeport conflict list");
+  flags::App* show = line.Add(noun, "show", "Show both values of a conflict",
                               [&globals, options] { return Show(globals, *options); });
-  flags::App* resolve = line.Add(noun, "resolve", "Decide which one is kept",
-                                 [&globals, options] { return Resolve(globals, *options); });
+  show->example("homeport conflict show 5f3a9c0e71b2d846");
+  flags::App* resolve =
+      line.Add(noun, "resolve", "Resolve a conflict by choosing which value to keep",
+               [&globals, options] { return Resolve(globals, *options); });
+  resolve->example("homeport conflict resolve 5f3a9c0e71b2d846 --keep old");
   for (flags::App* verb : {show, resolve}) {
-    verb->add_option("id", options->id, "As `conflict list` shows it")->required();
+    verb->add_option("id", options->id, "The conflict's id, as shown by `conflict list`")
+        ->required();
   }
-  resolve->add_option("--keep", options->keep, "new: as it stands; old: what the dead region had")
+  resolve
+      ->add_option("--keep", options->keep,
+                   "`new` keeps the current value; `old` restores the failed region's")
       ->required()
       ->check(flags::IsMember({"new", "old"}));
 }

@@ -422,42 +422,63 @@ int Abort(const Globals& globals) {
 void AddFailover(CommandLine& line, flags::App* region) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  flags::App* noun = region->add_subcommand("failover", "Another region goes on for a dead one");
+  flags::App* noun =
+      region->add_subcommand("failover", "Hand a failed region's users to a successor region");
   noun->require_subcommand(1);
   noun->fallthrough();
   const auto add_sides = [&](flags::App* verb) {
-    verb->add_option("region", options->dead, "That is dead")->required()->type_name("REGION");
-    verb->add_option("--to", options->heir, "Who goes on for it")->required()->type_name("REGION");
-    verb->add_option("--also-dead", options->also_dead, "Others that cannot take part")
+    verb->add_option("region", options->dead, "The failed region")->required()->type_name("REGION");
+    verb->add_option("--to", options->heir, "The successor region, which becomes the users' home")
+        ->required()
+        ->type_name("REGION");
+    verb->add_option("--also-dead", options->also_dead,
+                     "Other regions that are down and are failed over with the first,\n"
+                     "separated by commas")
         ->type_name("REGIONS");
   };
   const auto add_wait = [&](flags::App* verb) {
-    verb->add_option("--wait", options->wait_s, "For the regions that live")
+    verb->add_option("--wait", options->wait_s, "How long to wait for the live regions")
         ->type_name("SECONDS")
         ->capture_default_str();
   };
-  add_sides(line.Add(noun, "plan", "What would be missing; changes nothing",
-                     [&globals, options] { return Plan(globals, *options); }));
-  flags::App* apply = line.Add(noun, "apply", "Take it over, for good",
+  add_sides(line.Add(noun, "plan",
+                     "Show what would be missing after a failover, and change nothing",
+                     [&globals, options] { return Plan(globals, *options); })
+                ->example("homeport region failover plan sh --to hk"));
+  flags::App* apply = line.Add(noun, "apply", "Permanently fail a region over to its successor",
                                [&globals, options] { return Apply(globals, *options); });
+  apply->example("homeport region failover apply sh --to hk --confirm=sh");
   add_sides(apply);
   add_wait(apply);
-  apply->add_option("--confirm", options->confirm, "The dead region's name")->type_name("REGION");
-  apply->add_option("--max-missing", options->max_missing, "Entries known to be lost for now")
+  apply
+      ->add_option("--confirm", options->confirm,
+                   "The failed region's name, as confirmation. Without it, the command\n"
+                   "only says what it would do")
+      ->type_name("REGION");
+  apply
+      ->add_option("--max-missing", options->max_missing,
+                   "Refuse if more than this many entries are known to be missing")
       ->type_name("N")
       ->check([](const std::string& text) {  // -1 would be read as all there could ever be
         return text.starts_with('-') ? "expected a number from 0 on, found " + text : "";
       })
       ->capture_default_str();
-  flags::App* verify = line.Add(noun, "verify", "Whether all is well after it",
-                                [&globals, options] { return VerifyTaken(globals, *options); });
-  verify->add_option("region", options->dead, "That was taken over")
+  flags::App* verify =
+      line.Add(noun, "verify",
+               "Check that every live region has completed a failover and that the\n"
+               "successor is ready",
+               [&globals, options] { return VerifyTaken(globals, *options); });
+  verify->example("homeport region failover verify sh");
+  verify->add_option("region", options->dead, "The region that was failed over")
       ->required()
       ->type_name("REGION");
   add_wait(verify);
-  line.Add(noun, "status", "Takeovers there were, and the one under way",
-           [&globals] { return ShowStatus(globals); });
-  line.Add(noun, "abort", "End the one under way", [&globals] { return Abort(globals); });
+  line.Add(noun, "status", "List past failovers and the attempt in progress",
+           [&globals] { return ShowStatus(globals); })
+      ->example("homeport region failover status");
+  line.Add(noun, "abort", "Cancel the failover attempt in progress",
+           [&globals] { return Abort(globals); })
+      ->example("homeport region failover abort");
 }
 
 }  // namespace homeport::cli

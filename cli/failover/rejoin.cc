@@ -440,18 +440,27 @@ int Failback(const Globals& globals, const Options& options) {
 void AddRejoin(CommandLine& line, flags::App* region) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  flags::App* rejoin = line.Add(region, "rejoin", "A region that was taken over begins a new life",
-                                [&globals, options] { return Rejoin(globals, *options); });
-  flags::App* failback = line.Add(region, "failback", "Its users, and all else it had, go home",
-                                  [&globals, options] { return Failback(globals, *options); });
+  flags::App* rejoin =
+      line.Add(region, "rejoin", "Start a new incarnation of a region that was failed over",
+               [&globals, options] { return Rejoin(globals, *options); });
+  rejoin->example("homeport region rejoin sh --from hk");
+  flags::App* failback = line.Add(
+      region, "failback", "Move users, groups and handle partitions back to a rejoined region",
+      [&globals, options] { return Failback(globals, *options); });
+  failback->example("homeport region failback sh --rate 200/s");
   for (flags::App* verb : {rejoin, failback}) {
-    verb->add_option("region", options->region, "Its name")->required()->type_name("REGION");
+    verb->add_option("region", options->region, "The region that was failed over")
+        ->required()
+        ->type_name("REGION");
   }
   rejoin
       ->add_option("--from", options->from,
-                   "The region whose snapshot it begins with; without it its heir")
+                   "Start from a snapshot of this region (default: the successor)")
       ->type_name("REGION");
-  rejoin->add_option("--wait", options->wait_s, "Seconds to look on")->capture_default_str();
+  rejoin
+      ->add_option("--wait", options->wait_s,
+                   "Seconds to wait until the region serves and its tail is reconciled")
+      ->capture_default_str();
   AddRate(failback, &options->rate);
 }
 

@@ -198,12 +198,14 @@ int Make(const Globals& globals, const Options& options) {
 void AddRegionMake(CommandLine& line, flags::App* region) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  flags::App* make = line.Add(region, "make", "Make the directories of a new region on its machine",
+  flags::App* make = line.Add(region, "make", "Create a new region's directories on this machine",
                               [&globals, options] { return Make(globals, *options); });
-  make->add_option("region", options->region, "As cluster.toml names it")
+  make->example("homeport region make eu --from sh --config /etc/homeport/cluster.toml");
+  make->add_option("region", options->region,
+                   "The name of the region, which cluster.toml must already list")
       ->required()
       ->type_name("NAME");
-  make->add_option("--from", options->from, "The region whose snapshot it begins with")
+  make->add_option("--from", options->from, "Start from a snapshot of this region")
       ->required()
       ->type_name("REGION");
 }
@@ -211,16 +213,23 @@ void AddRegionMake(CommandLine& line, flags::App* region) {
 void AddRegionAdd(CommandLine& line, flags::App* region) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  flags::App* add = line.Add(region, "add", "Add a region to a running cluster of this machine",
+  flags::App* add = line.Add(region, "add", "Add a region to a running local cluster",
                              [&globals, options] { return Add(globals, *options); });
-  add->add_option("region", options->region, "Its name")->required()->type_name("NAME");
+  add->example("homeport region add eu --from sh --data ./cluster");
+  add->add_option("region", options->region, "The name of the new region")
+      ->required()
+      ->type_name("NAME");
   add->add_option("--from", options->from,
-                  "The region whose snapshot it begins with; without it the first that is ready")
+                  "Start from a snapshot of this region (default: the first region that\n"
+                  "is ready)")
       ->type_name("REGION");
-  add->add_option("--groups", options->groups, "Groups of three replicas")->capture_default_str();
+  add->add_option("--groups", options->groups, "The number of replica groups (three replicas each)")
+      ->capture_default_str();
   add->add_option("--base-port", options->base_port,
-                  "First of 9 ports, and 6 for each group more; 0 finds free ones");
-  add->add_option("--wait", options->wait_s, "Seconds to look on")->capture_default_str();
+                  "The first port to use; 0 picks free ports. The region needs 9 ports,\n"
+                  "and 6 more for each additional replica group");
+  add->add_option("--wait", options->wait_s, "Seconds to wait until the region serves")
+      ->capture_default_str();
 }
 
 }  // namespace homeport::cli

@@ -83,17 +83,20 @@ int SetRegion(const Globals& globals, const std::string& region, bool killed) {
 
 void AddRegionKill(CommandLine& line, flags::App* noun) {
   const auto region = std::make_shared<std::string>();
-  const auto add = [&](const char* verb, const char* help, bool killed) {
+  const auto add = [&](const char* verb, const char* help, const char* example, bool killed) {
     line.Add(noun, verb, help,
              [&globals = line.globals, region, killed] {
                return SetRegion(globals, *region, killed);
              })
-        ->add_option("region", *region)
+        ->example(example)
+        ->add_option("region", *region, "The name of the region")
         ->required()
         ->type_name("REGION");
   };
-  add("kill", "Kill all its processes on this machine, and leave them dead", true);
-  add("start", "Start them again", false);
+  add("kill", "Kill a local region's processes to simulate a failure",
+      "homeport region kill sh --data ./cluster", true);
+  add("start", "Start the processes that `region kill` stopped",
+      "homeport region start sh --data ./cluster", false);
 }
 
 }  // namespace homeport::cli

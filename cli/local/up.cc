@@ -41,22 +41,28 @@ Result<MakeClusterOptions> MakeOptions(const Globals& globals, const Options& op
 }
 
 void AddMakeOptions(flags::App* command, const std::shared_ptr<Options>& options) {
-  command->add_option("--regions", options->regions, "Of a new cluster")
+  command
+      ->add_option("--regions", options->regions,
+                   "A new cluster's region names: up to 16, separated by commas")
       ->type_name("NAMES")
       ->capture_default_str();
-  command->add_option("--shards", options->shards, "Of a new cluster, for ever")
+  command
+      ->add_option("--shards", options->shards,
+                   "A new cluster's shard count, which can never change")
       ->capture_default_str();
-  command->add_option("--groups", options->groups, "Of a new cluster: groups of three replicas")
+  command
+      ->add_option("--groups", options->groups,
+                   "A new cluster's number of replica groups per region")
       ->capture_default_str();
-  command->add_option(
-      "--base-port", options->base_port,
-      "Of a new cluster: first of 9 ports per region, 6 for each group more, and 2; "
-      "0 finds free ones");
+  command->add_option("--base-port", options->base_port,
+                      "A new cluster's first port; 0 picks free ports. It needs 9 ports per\n"
+                      "region, 6 more for each additional replica group, and 2 for the\n"
+                      "coordinator");
   command->add_flag("--irc-names", options->irc_names,
-                    "Of a new cluster: names that are unique in it may be as nicks on IRC");
+                    "Allow any IRC nick as a handle in a new cluster");
   command->add_flag("--wan", options->wan,
-                    "Of a new cluster: its regions see one another through a WAN box, with delays "
-                    "and a bandwidth (DIR/wan.toml)");
+                    "Connect a new cluster's regions through the WAN emulator, which adds\n"
+                    "delay and limits bandwidth as set in DIR/wan.toml");
 }
 
 void PrintCluster(const Globals& globals, const ClusterConfig& config, std::string_view state) {
@@ -157,19 +163,25 @@ int Down(const Globals& globals) {
 void AddUp(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  AddMakeOptions(line.Add(&line.app, "init", "Make a new cluster's directory",
-                          [&globals, options] { return Init(globals, *options); }),
-                 options);
-  flags::App* up = line.Add(&line.app, "up", "Start a cluster on this machine, made if it is new",
-                            [&globals, options] { return Up(globals, *options); });
+  AddMakeOptions(
+      line.Add(&line.app, "init", "Create the directory and configuration of a new local cluster",
+               [&globals, options] { return Init(globals, *options); })
+          ->example("homeport init --data ./cluster --regions sh,hk,ca"),
+      options);
+  flags::App* up =
+      line.Add(&line.app, "up", "Start and supervise a local cluster, creating it if necessary",
+               [&globals, options] { return Up(globals, *options); });
+  up->example("homeport up --data ./cluster --detach");
   AddMakeOptions(up, options);
-  up->add_flag("--processes", options->processes, "Every replica a process of its own");
-  up->add_flag("--detach", options->detach, "Return when all is ready");
-  up->add_flag("--no-restart", options->no_restart, "Leave dead what dies");
-  up->add_option("--wait", options->wait_s, "Until all is ready")
+  up->add_flag("--processes", options->processes, "Run each replica as a separate process");
+  up->add_flag("--detach", options->detach,
+               "Return when every region is ready, and keep running in the background");
+  up->add_flag("--no-restart", options->no_restart, "Do not restart processes that die");
+  up->add_option("--wait", options->wait_s, "How long to wait for the regions to become ready")
       ->type_name("SECONDS")
       ->capture_default_str();
-  line.Add(&line.app, "down", "Stop it", [&globals] { return Down(globals); });
+  line.Add(&line.app, "down", "Stop a local cluster", [&globals] { return Down(globals); })
+      ->example("homeport down --data ./cluster");
 }
 
 }  // namespace homeport::cli

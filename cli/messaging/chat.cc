@@ -218,11 +218,12 @@ int RunChat(const Globals& globals, const Options& options) {
 void AddChat(CommandLine& line) {
   const auto options = std::make_shared<Options>();
   flags::App* chat =
-      line.Add(&line.app, "chat", "Send lines as a user, and see what arrives",
+      line.Add(&line.app, "chat", "Send each line of stdin as a user, and print incoming messages",
                [&globals = line.globals, options] { return RunChat(globals, *options); });
-  chat->add_option("user", options->user)->required();
-  chat->add_option("--to", options->to)->type_name("USER");
-  chat->add_option("--group", options->group)->type_name("GROUP");
+  chat->example("homeport chat alice --to bob");
+  chat->add_option("user", options->user, "The user to chat as")->required();
+  chat->add_option("--to", options->to, "Send the lines to this user")->type_name("USER");
+  chat->add_option("--group", options->group, "Send the lines to this group")->type_name("GROUP");
 }
 
 }  // namespace homeport::cli

@@ -76,41 +76,48 @@ Json ToJson(const router::ContactView& contact) {
 void AddContact(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  flags::App* noun = line.AddNoun("contact", "Contacts of a user");
+  flags::App* noun = line.AddNoun("contact", "Manage a user's contacts");
   const auto add = [&](const std::string& verb, const char* help, MakeChange make) {
     flags::App* change = line.Add(noun, verb, help, [&globals, options, verb, make] {
       return Change(globals, *options, verb, make);
     });
-    change->add_option("user", options->user)->required();
-    change->add_option("peer", options->peer)->required();
+    change->add_option("user", options->user, "The user's account name")->required();
+    change->add_option("peer", options->peer, "The other user's account name")->required();
     return change;
   };
   const MakeChange ask = [](Uin user, Uin peer, const std::string& text) -> core::ChangeCommand {
     return core::AskContact{user, peer, text};
   };
-  add("ask", "Ask another user to be a contact", ask)
-      ->add_option("--text", options->words, "Words that go with it");
-  add("accept", "Accept who asks", ask);
-  add("delete", "End a relation, for both sides",
+  add("ask", "Send a contact request", ask)
+      ->example("homeport contact ask alice bob --text 'We met on Monday'")
+      ->add_option("--text", options->words, "A message to send with the request");
+  add("accept", "Accept the peer's contact request", ask)
+      ->example("homeport contact accept bob alice");
+  add("delete", "End the contact relation for both users",
       [](Uin user, Uin peer, const std::string&) -> core::ChangeCommand {
         return core::DeleteContact{user, peer};
-      });
+      })
+      ->example("homeport contact delete alice bob");
   for (const bool blocked : {true, false}) {
     add(blocked ? "block" : "unblock",
-        blocked ? "Refuse what another user sends" : "Refuse it no longer",
+        blocked ? "Refuse everything that the peer sends" : "Accept what the peer sends again",
         [blocked](Uin user, Uin peer, const std::string&) -> core::ChangeCommand {
           return core::BlockContact{user, peer, blocked};
-        });
+        })
+        ->example(blocked ? "homeport contact block alice bob"
+                          : "homeport contact unblock alice bob");
   }
-  add("remark", "Note something about another user",
+  add("remark", "Set the user's own note about the peer",
       [](Uin user, Uin peer, const std::string& remark) -> core::ChangeCommand {
         return core::RemarkContact{user, peer, remark};
       })
-      ->add_option("text", options->words)
+      ->example("homeport contact remark alice bob 'Works in Hong Kong'")
+      ->add_option("text", options->words, "The text of the note")
       ->required();
-  flags::App* list = line.Add(noun, "list", "A user's contacts",
+  flags::App* list = line.Add(noun, "list", "List a user's contacts",
                               [&globals, options] { return List(globals, *options); });
-  list->add_option("user", options->user)->required();
+  list->example("homeport contact list alice");
+  list->add_option("user", options->user, "The user's account name")->required();
 }
 
 }  // namespace homeport::cli

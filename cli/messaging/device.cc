@@ -66,21 +66,28 @@ int Remove(const Globals& globals, const Options& options) {
 void AddDevice(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  flags::App* noun = line.AddNoun("device", "Devices of a user");
-  flags::App* add = line.Add(noun, "register", "A number for a device; the same install, the same",
+  flags::App* noun = line.AddNoun("device", "Manage a user's devices");
+  flags::App* add = line.Add(noun, "register", "Register a device and print its device number",
                              [&globals, options] { return Register(globals, *options); });
-  add->add_option("user", options->user)->required();
-  add->add_option("--install", options->install, "A random number that the device keeps")
+  add->example("homeport device register alice --install 73920481 --name phone");
+  add->add_option("user", options->user, "The user's account name")->required();
+  add->add_option("--install", options->install,
+                  "A random number that identifies the installation. The same\n"
+                  "installation always gets the same device number")
       ->required()
       ->type_name("NUMBER");
-  add->add_option("--name", options->name, "What people call it");
-  flags::App* list = line.Add(noun, "list", "A user's devices and when they were seen",
+  add->add_option("--name", options->name, "A display name for the device");
+  flags::App* list = line.Add(noun, "list", "List a user's devices and when each was last seen",
                               [&globals, options] { return List(globals, *options); });
-  list->add_option("user", options->user)->required();
-  flags::App* remove = line.Add(noun, "remove", "Forget a lost device: it holds nothing any more",
-                                [&globals, options] { return Remove(globals, *options); });
-  remove->add_option("user", options->user)->required();
-  remove->add_option("number", options->number)->required();
+  list->example("homeport device list alice");
+  list->add_option("user", options->user, "The user's account name")->required();
+  flags::App* remove =
+      line.Add(noun, "remove", "Remove a device, so that messages are no longer kept for it",
+               [&globals, options] { return Remove(globals, *options); });
+  remove->example("homeport device remove alice 2");
+  remove->add_option("user", options->user, "The user's account name")->required();
+  remove->add_option("number", options->number, "The device number, as shown by `device list`")
+      ->required();
 }
 
 }  // namespace homeport::cli

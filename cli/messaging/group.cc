@@ -91,37 +91,50 @@ void AddManagement(CommandLine& line, flags::App* noun, const std::shared_ptr<Op
     flags::App* change = line.Add(noun, verb, help, [&globals = line.globals, options, verb, make] {
       return Manage(globals, *options, verb, make);
     });
-    change->add_option("name", options->group)->required();
-    change->add_option("--by", options->owner, "Its owner")->required()->type_name("USER");
+    change->add_option("name", options->group, "The group's account name")->required();
+    change->add_option("--by", options->owner, "The group's current owner")
+        ->required()
+        ->type_name("USER");
     return change;
   };
   const auto with_user = [&](flags::App* change) {
-    change->add_option("--user", options->user)->required()->type_name("USER");
+    change->add_option("--user", options->user, "The user to add, remove or make the owner")
+        ->required()
+        ->type_name("USER");
   };
   using core::ChangeCommand;
   using core::Uin;
-  add("rename", "Give it another title",
+  add("rename", "Set a group's title",
       [options](Uin group, Uin by, Uin) -> ChangeCommand {
         return core::RenameGroup{group, by, options->title};
       })
-      ->add_option("--title", options->title)
+      ->example("homeport group rename team --by alice --title 'Release team'")
+      ->add_option("--title", options->title, "The group's title")
       ->required();
   for (const bool closed : {true, false}) {
-    add(closed ? "close" : "open", closed ? "Let nobody join by himself" : "Let anybody join",
+    add(closed ? "close" : "open",
+        closed ? "Let only the owner add members" : "Let any user join a group",
         [closed](Uin group, Uin by, Uin) -> ChangeCommand {
           return core::CloseGroup{group, by, closed};
-        });
+        })
+        ->example(closed ? "homeport group close team --by alice"
+                         : "homeport group open team --by alice");
   }
-  with_user(add("add", "Make a user a member", [](Uin group, Uin by, Uin who) -> ChangeCommand {
-    return core::AddMember{group, by, who};
-  }));
-  with_user(add("remove", "End a membership", [](Uin group, Uin by, Uin who) -> ChangeCommand {
-    return core::RemoveMember{group, by, who};
-  }));
-  with_user(
-      add("transfer", "Make a member the owner", [](Uin group, Uin by, Uin who) -> ChangeCommand {
-        return core::TransferGroup{group, by, who};
-      }));
+  with_user(add("add", "Add a member to a group, as its owner",
+                [](Uin group, Uin by, Uin who) -> ChangeCommand {
+                  return core::AddMember{group, by, who};
+                })
+                ->example("homeport group add team --by alice --user bob"));
+  with_user(add("remove", "Remove a member from a group, as its owner",
+                [](Uin group, Uin by, Uin who) -> ChangeCommand {
+                  return core::RemoveMember{group, by, who};
+                })
+                ->example("homeport group remove team --by alice --user bob"));
+  with_user(add("transfer", "Make another member the owner of a group",
+                [](Uin group, Uin by, Uin who) -> ChangeCommand {
+                  return core::TransferGroup{group, by, who};
+                })
+                ->example("homeport group transfer team --by alice --user bob"));
 }
 
 struct Shown {
@@ -183,30 +196,41 @@ int List(const Globals& globals) {
 void AddGroup(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  flags::App* noun = line.AddNoun("group", "Groups");
-  flags::App* create = line.Add(noun, "create", "Create a group at its home region",
+  flags::App* noun = line.AddNoun("group", "Manage chat groups and their members");
+  flags::App* create = line.Add(noun, "create", "Create a group in its home region",
                                 [&globals, options] { return Create(globals, *options); });
-  create->add_option("name", options->group)->required();
-  create->add_option("--home", options->home, "Region that masters the group")
+  create->example("homeport group create team --home sh --owner alice");
+  create->add_option("name", options->group, "The group's account name")->required();
+  create->add_option("--home", options->home, "The group's home region, which handles its writes")
       ->required()
       ->type_name("REGION");
-  create->add_option("--owner", options->owner, "Else nobody owns it: an open room")
+  create
+      ->add_option("--owner", options->owner,
+                   "The group's owner. A group without one is an open room")
       ->type_name("USER");
-  create->add_option("--title", options->title);
-  create->add_option("--handle", options->handle, "A name that is unique in the cluster, too")
+  create->add_option("--title", options->title, "The group's title");
+  create
+      ->add_option("--handle", options->handle,
+                   "Also claim this handle (a name that is unique in the cluster)")
       ->type_name("NAME");
   AddManagement(line, noun, options);
   for (const bool join : {true, false}) {
-    flags::App* change =
-        line.Add(noun, join ? "join" : "leave", join ? "Make a user a member" : "End a membership",
-                 [&globals, options, join] { return JoinOrLeave(globals, *options, join); });
-    change->add_option("name", options->group)->required();
-    change->add_option("--user", options->user)->required()->type_name("USER");
+    flags::App* change = line.Add(
+        noun, join ? "join" : "leave", join ? "Join a group as a user" : "Leave a group as a user",
+        [&globals, options, join] { return JoinOrLeave(globals, *options, join); });
+    change->example(join ? "homeport group join team --user bob"
+                         : "homeport group leave team --user bob");
+    change->add_option("name", options->group, "The group's account name")->required();
+    change->add_option("--user", options->user, "The user who joins or leaves")
+        ->required()
+        ->type_name("USER");
   }
-  flags::App* show = line.Add(noun, "show", "A group and its members",
+  flags::App* show = line.Add(noun, "show", "Show a group and its members",
                               [&globals, options] { return Show(globals, *options); });
-  show->add_option("name", options->group)->required();
-  line.Add(noun, "list", "All groups", [&globals] { return List(globals); });
+  show->example("homeport group show team");
+  show->add_option("name", options->group, "The group's account name")->required();
+  line.Add(noun, "list", "List all groups", [&globals] { return List(globals); })
+      ->example("homeport group list");
 }
 
 }  // namespace homeport::cli

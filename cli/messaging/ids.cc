@@ -98,17 +98,24 @@ int Decode(const Globals& globals, const Options& options) {
 void AddId(CommandLine& line) {
   const auto options = std::make_shared<Options>();
   const Globals& globals = line.globals;
-  flags::App* noun = line.AddNoun("id", "Ids that are unique in the whole cluster");
-  flags::App* allocate = line.Add(noun, "allocate", "Take fresh ids",
+  flags::App* noun = line.AddNoun("id", "Allocate and inspect ids that are unique in the cluster");
+  flags::App* allocate = line.Add(noun, "allocate", "Allocate unique ids",
                                   [&globals, options] { return Allocate(globals, *options); });
-  allocate->add_option("count", options->count, "How many")->check(flags::Range(1u, core::kIdsMax));
-  allocate->add_option("--region", options->region, "Of which region; else the nearest")
+  allocate->example("homeport id allocate 10 --region sh");
+  allocate->add_option("count", options->count, "The number of ids to allocate")
+      ->check(flags::Range(1u, core::kIdsMax));
+  allocate
+      ->add_option("--region", options->region,
+                   "Allocate in this region (default: the nearest region)")
       ->type_name("REGION");
-  line.Add(noun, "status", "How many of its ids each region has used up",
-           [&globals] { return ShowStatus(globals); });
-  flags::App* decode = line.Add(noun, "decode", "Where an id was born",
-                                [&globals, options] { return Decode(globals, *options); });
-  decode->add_option("id", options->id)->required();
+  line.Add(noun, "status", "Show how much of its id space each region has used",
+           [&globals] { return ShowStatus(globals); })
+      ->example("homeport id status");
+  flags::App* decode =
+      line.Add(noun, "decode", "Split an id into its parts and show which region allocated it",
+               [&globals, options] { return Decode(globals, *options); });
+  decode->example("homeport id decode 281474976710657");
+  decode->add_option("id", options->id, "The id to decode")->required();
 }
 
 }  // namespace homeport::cli

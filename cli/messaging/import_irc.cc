@@ -275,18 +275,26 @@ int ImportIrc(const Globals& globals, const Options& options) {
 
 void AddImport(CommandLine& line) {
   const auto options = std::make_shared<Options>();
-  flags::App* noun = line.AddNoun("import", "Play recorded chat into a cluster");
+  flags::App* noun = line.AddNoun("import", "Import chat logs into a cluster");
   flags::App* irc =
-      line.Add(noun, "irc", "IRC logs, through the same path as any client",
+      line.Add(noun, "irc", "Replay IRC logs into a group through the normal client path",
                [&globals = line.globals, options] { return ImportIrc(globals, *options); });
-  irc->add_option("files", options->files, "Logs, in order")->required()->type_name("FILE");
-  irc->add_option("--group", options->group, "Made at the first home if it is not there")
+  irc->example("homeport import irc monday.log tuesday.log --group ubuntu --homes sh,hk");
+  irc->add_option("files", options->files, "The log files, in the order in which to replay them")
+      ->required()
+      ->type_name("FILE");
+  irc->add_option("--group", options->group,
+                  "The group to import into. If it does not exist, it is created in the\n"
+                  "first region of --homes")
       ->required()
       ->type_name("GROUP");
   irc->add_option("--homes", options->homes,
-                  "Homes of new users, by a hash of the nick; default: all regions")
+                  "Comma-separated home regions for new users, chosen by a hash of the\n"
+                  "nick (default: every region that was not failed over)")
       ->type_name("REGIONS");
-  irc->add_option("--run", options->run, "Repeat a run that broke off")->type_name("NUMBER");
+  irc->add_option("--run", options->run,
+                  "Resume the interrupted import that printed this run number")
+      ->type_name("NUMBER");
 }
 
 }  // namespace homeport::cli

@@ -241,7 +241,8 @@ int MovePartition(const Globals& globals, const Options& options) {
 
 void AddName(CommandLine& line) {
   const auto options = std::make_shared<Options>();
-  flags::App* noun = line.AddNoun("name", "Names that are unique in the whole cluster");
+  flags::App* noun =
+      line.AddNoun("name", "Manage handles, the names that are unique in the cluster");
   const auto add = [&](const char* verb, const char* help,
                        int (*act)(const Globals&, const Options&)) {
     return line.Add(noun, verb, help,
@@ -250,36 +251,51 @@ void AddName(CommandLine& line) {
   const auto add_owned = [&](const char* verb, const char* help,
                              int (*act)(const Globals&, const Options&)) {
     flags::App* app = add(verb, help, act);
-    app->add_option("--user,--owner", options->user, "Whose it is, or is to be")->type_name("USER");
-    app->add_option("--group", options->group, "The same, of a group")->type_name("GROUP");
+    app->add_option("--user,--owner", options->user, "The owner or claimant, if it is a user")
+        ->type_name("USER");
+    app->add_option("--group", options->group, "The owner or claimant, if it is a group")
+        ->type_name("GROUP");
     return app;
   };
-  flags::App* claim = add_owned("claim", "Claim a name", Claim);
-  flags::App* release = add_owned("release", "Give a name up", Release);
-  flags::App* rename = add_owned("rename", "Claim a name and give another one up", Rename);
-  flags::App* transfer = add_owned("transfer", "Give a name to another user", Transfer);
-  add_owned("list", "All names of a user or group", List);
-  flags::App* show = add("show", "Whose a name is", Show);
+  flags::App* claim = add_owned("claim", "Claim a handle for a user or group", Claim);
+  claim->example("homeport name claim wonderland --user alice");
+  flags::App* release = add_owned("release", "Release a handle", Release);
+  release->example("homeport name release wonderland --user alice");
+  flags::App* rename = add_owned("rename", "Claim a new handle and release the old one", Rename);
+  rename->example("homeport name rename wonderland alice_w --user alice");
+  flags::App* transfer = add_owned("transfer", "Transfer a handle to another user", Transfer);
+  transfer->example("homeport name transfer wonderland --user alice --to bob");
+  add_owned("list", "List the handles of a user or group", List)
+      ->example("homeport name list --user alice");
+  flags::App* show = add("show", "Show the state and owner of a handle", Show);
+  show->example("homeport name show wonderland --latest");
   for (flags::App* app : {claim, release, rename, transfer, show}) {
-    app->add_option("name", options->name)->required();
+    app->add_option("name", options->name, "The handle")->required();
   }
-  rename->add_option("new_name", options->new_name)->required();
-  transfer->add_option("--to", options->to)->required()->type_name("USER");
-  show->add_flag("--latest", options->latest, "As the name's home knows it, not the nearest copy");
+  rename->add_option("new_name", options->new_name, "The new handle")->required();
+  transfer->add_option("--to", options->to, "The new owner")->required()->type_name("USER");
+  show->add_flag("--latest", options->latest,
+                 "Read from the handle's home region instead of the nearest region");
 
-  line.Add(noun, "lost", "Names that somebody else had first, by a takeover",
-           [&globals = line.globals] { return ListLost(globals); });
+  line.Add(noun, "lost", "List the handles that were lost to an earlier claim after a failover",
+           [&globals = line.globals] { return ListLost(globals); })
+      ->example("homeport name lost");
 
-  flags::App* partition = noun->add_subcommand("partition", "Where names are at home");
+  flags::App* partition =
+      noun->add_subcommand("partition", "List and move the partitions that store handles");
   partition->require_subcommand(1);
   partition->fallthrough();
-  line.Add(partition, "list", "All partitions and their homes",
-           [&globals = line.globals] { return ListPartitions(globals); });
+  line.Add(partition, "list", "List all handle partitions and their home regions",
+           [&globals = line.globals] { return ListPartitions(globals); })
+      ->example("homeport name partition list");
   flags::App* move =
-      line.Add(partition, "move", "Move a partition to another region",
+      line.Add(partition, "move", "Move a handle partition to another region",
                [&globals = line.globals, options] { return MovePartition(globals, *options); });
-  move->add_option("partition", options->partition, "Its number")->required();
-  move->add_option("--to", options->to)->required()->type_name("REGION");
+  move->example("homeport name partition move 3 --to hk");
+  move->add_option("partition", options->partition, "The partition number")->required();
+  move->add_option("--to", options->to, "The partition's new home region")
+      ->required()
+      ->type_name("REGION");
 }
 
 }  // namespace homeport::cli

@@ -145,31 +145,42 @@ int List(const Globals& globals, const Options& options) {
 
 void AddRecord(CommandLine& line) {
   const auto options = std::make_shared<Options>();
-  flags::App* noun = line.AddNoun("record", "Records of a user in a team's own table");
+  flags::App* noun =
+      line.AddNoun("record", "Read and write a user's records in an application-defined table");
   const auto add = [&](const char* verb, const char* help,
                        int (*act)(const Globals&, const Options&)) {
     flags::App* app = line.Add(noun, verb, help, [&globals = line.globals, options, act] {
       return act(globals, *options);
     });
-    app->add_option("user", options->user)->required();
-    app->add_option("table", options->table)->required();
+    app->add_option("user", options->user, "The user who owns the records")->required();
+    app->add_option("table", options->table, "The name of the table")->required();
     return app;
   };
-  flags::App* put = add("put", "Put one under a key", Put);
-  put->add_option("key", options->key)->required();
-  put->add_option("value", options->value, "JSON, or any text: Homeport does not look into it")
+  flags::App* put = add("put", "Create or replace a record", Put);
+  put->example("homeport record put alice drafts bob 'See you at noon'");
+  put->add_option("key", options->key, "The record's key")->required();
+  put->add_option("value", options->value,
+                  "The value: JSON or any text. Homeport does not interpret it")
       ->required();
-  flags::App* get = add("get", "One of them, as its home has it", Get);
-  get->add_option("key", options->key)->required();
-  flags::Option* any = get->add_flag("--any", options->any, "As the nearest region has it");
-  get->add_option("--at-least", options->at_least, "This version or a later one")
+  flags::App* get = add("get", "Read a record, by default from the user's home region", Get);
+  get->example("homeport record get alice drafts bob");
+  get->add_option("key", options->key, "The record's key")->required();
+  flags::Option* any =
+      get->add_flag("--any", options->any, "Read from the nearest region, whose copy may be stale");
+  get->add_option("--at-least", options->at_least,
+                  "Read this version or a later one from any region")
       ->type_name("VERSION")
       ->excludes(any);
-  add("list", "All of them", List);
-  flags::App* remove = add("delete", "Delete one", Delete);
-  remove->add_option("key", options->key)->required();
+  add("list", "List a user's records in a table", List)
+      ->example("homeport record list alice drafts");
+  flags::App* remove = add("delete", "Delete a record", Delete);
+  remove->example("homeport record delete alice drafts bob --if-version 0.1.17");
+  remove->add_option("key", options->key, "The record's key")->required();
   for (flags::App* write : {put, remove}) {
-    write->add_option("--if-version", options->expects, "Only if this is its version, or none")
+    write
+        ->add_option("--if-version", options->expects,
+                     "Refuse the write unless the record has this version. The value `none`\n"
+                     "requires that the record does not exist")
         ->type_name("VERSION");
   }
 }

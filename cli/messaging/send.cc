@@ -91,18 +91,28 @@ int Recall(const Globals& globals, const Options& options) {
 void AddSend(CommandLine& line) {
   const auto options = std::make_shared<Options>();
   flags::App* send =
-      line.Add(&line.app, "send", "Send a message",
+      line.Add(&line.app, "send", "Send a message to a user or group",
                [&globals = line.globals, options] { return Send(globals, *options); });
-  send->add_option("--from", options->from)->required()->type_name("USER");
-  send->add_option("--to", options->to)->type_name("USER");
-  send->add_option("--group", options->group)->type_name("GROUP");
-  send->add_option("--id", options->id, "Client message id, of a retry")->type_name("NUMBER");
-  send->add_option("text", options->text, "The body; without it, all of stdin, any bytes");
+  send->example("homeport send --from alice --to bob 'Hello, Bob'");
+  send->add_option("--from", options->from, "The sender of the message")
+      ->required()
+      ->type_name("USER");
+  send->add_option("--to", options->to, "Send the message to this user")->type_name("USER");
+  send->add_option("--group", options->group, "Send the message to this group")->type_name("GROUP");
+  send->add_option("--id", options->id,
+                   "The client message id. To retry without sending a duplicate, pass the\n"
+                   "id that the first attempt printed")
+      ->type_name("NUMBER");
+  send->add_option("text", options->text,
+                   "The message body (default: all of stdin, up to 64 KiB of any bytes)");
   flags::App* recall =
-      line.Add(&line.app, "recall", "Take a message back",
+      line.Add(&line.app, "recall", "Recall a message that was sent",
                [&globals = line.globals, options] { return Recall(globals, *options); });
-  recall->add_option("--from", options->from)->required()->type_name("USER");
-  recall->add_option("--id", options->id, "The client message id that it was sent under")
+  recall->example("homeport recall --from alice --id 4815162342");
+  recall->add_option("--from", options->from, "The sender of the message")
+      ->required()
+      ->type_name("USER");
+  recall->add_option("--id", options->id, "The client message id that `send` printed")
       ->required()
       ->type_name("NUMBER");
 }

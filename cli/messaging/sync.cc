@@ -118,28 +118,35 @@ core::Result<bool> MarkRead(const Globals& globals, const Options& options) {
 void AddSync(CommandLine& line) {
   const auto options = std::make_shared<Options>();
   flags::App* sync =
-      line.Add(&line.app, "sync", "What a user has received",
+      line.Add(&line.app, "sync", "Print the messages that are kept for a user",
                [&globals = line.globals, options] { return Sync(globals, *options); });
-  sync->add_option("user", options->user)->required();
-  sync->add_option("--snapshot", options->snapshot, "Go on from an earlier answer")
+  sync->example("homeport sync bob --follow");
+  sync->add_option("user", options->user, "The user's account name")->required();
+  sync->add_option("--snapshot", options->snapshot,
+                   "Continue from the sync token of an earlier response")
       ->type_name("TOKEN");
   sync->add_option("--device", options->device,
-                   "A registered device: what it brings is acknowledged")
+                   "Sync as this registered device. With --snapshot, this also\n"
+                   "acknowledges the earlier response")
       ->type_name("NUMBER");
-  sync->add_flag("--follow", options->follow, "Go on as messages arrive");
+  sync->add_flag("--follow", options->follow, "Keep printing messages as they arrive");
   flags::App* read = line.Add(&line.app, "read", "Mark a conversation as read",
                               [&globals = line.globals, options] {
                                 return PrintChanged("read", MarkRead(globals, *options),
                                                     globals.format, "read", "it was read already");
                               });
-  read->add_option("user", options->user)->required();
+  read->add_option("user", options->user, "The user's account name")->required();
   flags::App* whom = read->add_option_group("conversation");
-  whom->add_option("--with", options->with, "The conversation with this user")->type_name("USER");
-  whom->add_option("--group", options->group, "In this group")->type_name("GROUP");
+  whom->add_option("--with", options->with, "Mark the conversation with this user")
+      ->type_name("USER");
+  whom->add_option("--group", options->group, "Mark the conversation in this group")
+      ->type_name("GROUP");
   whom->require_option(1);
   read->add_option("--through", options->through,
-                   "The place of a message, as sync tells it; without it, of the last one")
+                   "Mark messages up to this inbox position, which `sync` prints as\n"
+                   "`place` (default: the last message that is kept)")
       ->type_name("PLACE");
+  read->example("homeport read bob --with alice");
 }
 
 }  // namespace homeport::cli

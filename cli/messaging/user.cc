@@ -69,27 +69,35 @@ void AddUser(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto name = std::make_shared<std::string>();
   const auto home = std::make_shared<std::string>();
-  flags::App* noun = line.AddNoun("user", "Users");
+  flags::App* noun = line.AddNoun("user", "Create, inspect and move users");
   const auto handle = std::make_shared<std::string>();
   flags::App* create =
-      line.Add(noun, "create", "Create a user at its home region",
+      line.Add(noun, "create", "Create a user in its home region",
                [&globals, name, home, handle] { return Create(globals, *name, *home, *handle); });
-  create->add_option("name", *name)->required();
-  create->add_option("--home", *home, "Region that masters the user")
+  create->example("homeport user create alice --home sh");
+  create->add_option("name", *name, "The user's account name")->required();
+  create->add_option("--home", *home, "The user's home region, which handles its writes")
       ->required()
       ->type_name("REGION");
-  create->add_option("--handle", *handle, "A name that is unique in the cluster, too")
+  create
+      ->add_option("--handle", *handle,
+                   "Also claim this handle (a name that is unique in the cluster)")
       ->type_name("NAME");
-  flags::App* show = line.Add(noun, "show", "Where a user is at home",
+  flags::App* show = line.Add(noun, "show", "Show a user and its home region",
                               [&globals, name] { return Show(globals, *name); });
-  show->add_option("name", *name)->required();
+  show->example("homeport user show alice");
+  show->add_option("name", *name, "The user's account name")->required();
   const auto fields = std::make_shared<std::vector<std::string>>();
-  flags::App* set = line.Add(noun, "set", "Set fields of a user's profile; an empty one is removed",
+  flags::App* set = line.Add(noun, "set", "Set fields of a user's profile",
                              [&globals, name, fields] { return Set(globals, *name, *fields); });
-  set->add_option("name", *name)->required();
-  set->add_option("fields", *fields)->required()->type_name("NAME=VALUE");
+  set->example("homeport user set alice city=Shanghai language=en");
+  set->add_option("name", *name, "The user's account name")->required();
+  set->add_option("fields", *fields, "The fields to set. An empty value removes the field")
+      ->required()
+      ->type_name("NAME=VALUE");
   AddMigrate(line, noun);
-  line.Add(noun, "list", "All users", [&globals] { return List(globals); });
+  line.Add(noun, "list", "List all users", [&globals] { return List(globals); })
+      ->example("homeport user list");
 }
 
 }  // namespace homeport::cli

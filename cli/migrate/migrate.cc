@@ -168,18 +168,21 @@ int Migrate(const Globals& globals, const Options& options) {
 void AddMigrate(CommandLine& line, flags::App* noun) {
   const auto options = std::make_shared<Options>();
   flags::App* verb =
-      line.Add(noun, "migrate", "Give users another home region",
+      line.Add(noun, "migrate", "Move users to another home region",
                [&globals = line.globals, options] { return Migrate(globals, *options); });
-  verb->add_option("name", options->name, "One user");
-  verb->add_option("--to", options->to, "Their new home")->required()->type_name("REGION");
-  verb->add_option("--users", options->file, "Users by name, one a line")->type_name("FILE");
-  flags::Option* from =
-      verb->add_option("--from", options->from, "Users of a region")->type_name("REGION");
+  verb->example("homeport user migrate alice --to hk");
+  verb->add_option("name", options->name, "The account name of a single user to move");
+  verb->add_option("--to", options->to, "The new home region")->required()->type_name("REGION");
+  verb->add_option("--users", options->file, "Move the users named in this file, one per line")
+      ->type_name("FILE");
+  flags::Option* from = verb->add_option("--from", options->from, "Move the users of this region")
+                            ->type_name("REGION");
   verb->add_option("--fraction", options->fraction,
-                   "Of --from: which share, always the same users first")
+                   "Move only this share of the region's users. They are selected by uin,\n"
+                   "so the same users always come first")
       ->check(flags::Range(0.0, 1.0))
       ->needs(from);
-  verb->add_flag("--groups", options->groups, "Of --from: its groups, too")->needs(from);
+  verb->add_flag("--groups", options->groups, "Also move the region's groups")->needs(from);
   AddRate(verb, &options->rate);
 }
 

@@ -31,7 +31,8 @@ MigratorCounts Sum(const MigratorCounts& a, const MigratorCounts& b) {
 
 // An empty one is a variable that was not set, not a wish for all speed there is.
 void AddRate(flags::App* verb, std::string* rate) {
-  verb->add_option("--rate", *rate, "At most so many a second, as 200/s; 0: as fast as it goes")
+  verb->add_option("--rate", *rate,
+                   "The maximum moves started per second, as in 200/s; 0 means no limit")
       ->type_name("RATE")
       ->capture_default_str()
       ->check([](const std::string& text) {

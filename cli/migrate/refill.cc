@@ -130,11 +130,15 @@ int Refill(const Globals& globals, const Options& options) {
 void AddRefill(CommandLine& line, flags::App* region) {
   const auto options = std::make_shared<Options>();
   flags::App* verb =
-      line.Add(region, "refill", "Who lived there before it was drained comes back",
+      line.Add(region, "refill", "Move back everything that `region drain` moved out of a region",
                [&globals = line.globals, options] { return Refill(globals, *options); });
-  verb->add_option("region", options->region)->required()->type_name("REGION");
+  verb->example("homeport region refill sh");
+  verb->add_option("region", options->region, "The region that was drained")
+      ->required()
+      ->type_name("REGION");
   verb->add_option("--list", options->list,
-                   "Who; without it what `drain` wrote beside cluster.toml")
+                   "The list of accounts that `region drain` wrote (default:\n"
+                   "drained-REGION.txt beside cluster.toml)")
       ->type_name("FILE");
   AddRate(verb, &options->rate);
 }

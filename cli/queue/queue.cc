@@ -94,7 +94,7 @@ AskReplicas<quorum_queue::StatusAnswer>(core::Context&, const std::vector<QueueC
                                         const quorum_queue::ReplicaRequest&, core::Duration);
 
 void AddQueue(CommandLine& line) {
-  flags::App* noun = line.AddNoun("queue", "The queue's replicas, streams and entries");
+  flags::App* noun = line.AddNoun("queue", "Inspect the queue and manage its replica groups");
   AddQueueStatus(line, noun);
   AddQueueInspect(line, noun);
   AddQueueDump(line, noun);

@@ -316,10 +316,12 @@ int Dump(const Globals& globals, const Options& options) {
 }
 
 void AddStreamAndFrom(flags::App* command, const std::shared_ptr<Options>& options) {
-  command->add_option("stream", options->stream, "region/shard, as in sh/3")
+  command->add_option("stream", options->stream, "The stream's region and shard, as in sh/3")
       ->required()
       ->type_name("STREAM");
-  command->add_option("--from", options->from, "First entry; without it the first that is kept")
+  command
+      ->add_option("--from", options->from,
+                   "The first entry to read (default: the first that is still kept)")
       ->type_name("SEQ")
       ->check(flags::PositiveNumber());
 }
@@ -329,10 +331,12 @@ void AddStreamAndFrom(flags::App* command, const std::shared_ptr<Options>& optio
 void AddQueueInspect(CommandLine& line, flags::App* noun) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  flags::App* inspect = line.Add(noun, "inspect", "Entries of a stream, decoded",
-                                 [&globals, options] { return Inspect(globals, *options); });
+  flags::App* inspect =
+      line.Add(noun, "inspect", "Decode and show the committed entries of a stream",
+               [&globals, options] { return Inspect(globals, *options); });
+  inspect->example("homeport queue inspect sh/3 --from 100 --count 5");
   AddStreamAndFrom(inspect, options);
-  inspect->add_option("--count", options->count, "How many")
+  inspect->add_option("--count", options->count, "The maximum number of entries to show")
       ->check(flags::PositiveNumber())
       ->capture_default_str();
 }
@@ -340,13 +344,18 @@ void AddQueueInspect(CommandLine& line, flags::App* noun) {
 void AddQueueDump(CommandLine& line, flags::App* noun) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  flags::App* dump = line.Add(noun, "dump", "Entries of a stream as they are, one JSON per line",
-                              [&globals, options] { return Dump(globals, *options); });
+  flags::App* dump =
+      line.Add(noun, "dump", "Write a stream's raw committed entries, one JSON object per line",
+               [&globals, options] { return Dump(globals, *options); });
+  dump->example("homeport queue dump sh/3 --out sh-3.jsonl");
   AddStreamAndFrom(dump, options);
-  dump->add_option("--to", options->to, "Last entry; without it all that is committed")
+  dump->add_option("--to", options->to,
+                   "The last entry to read (default: the last committed entry)")
       ->type_name("SEQ")
       ->check(flags::PositiveNumber());
-  dump->add_option("--out", options->out, "A new file; without it stdout")->type_name("FILE");
+  dump->add_option("--out", options->out,
+                   "Write to this file, which must not exist yet (default: stdout)")
+      ->type_name("FILE");
 }
 
 }  // namespace homeport::cli

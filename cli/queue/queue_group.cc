@@ -175,33 +175,43 @@ int Drain(const Globals& globals, const Options& options) {
 }
 
 void AddOptions(flags::App* command, const std::shared_ptr<Options>& options) {
-  command->add_option("--region", options->region, "Of this one")->required()->type_name("REGION");
-  command->add_option("--group", options->group, "Its number")->required()->type_name("GROUP");
+  command->add_option("--region", options->region, "The region that the replica group belongs to")
+      ->required()
+      ->type_name("REGION");
+  command->add_option("--group", options->group, "The replica group's number in cluster.toml")
+      ->required()
+      ->type_name("GROUP");
 }
 
 }  // namespace
 
 void AddQueueGroup(CommandLine& line, flags::App* queue) {
   const Globals& globals = line.globals;
-  flags::App* noun = queue->add_subcommand("group", "Groups of three replicas");
+  flags::App* noun =
+      queue->add_subcommand("group", "List, add and drain replica groups (three replicas each)");
   noun->require_subcommand(1);
   noun->fallthrough();
   const auto list = std::make_shared<Options>();
-  line.Add(noun, "list", "The groups of each region, as their daemons have them",
+  line.Add(noun, "list", "List each region's replica groups, as its daemon reports them",
            [&globals, list] { return List(globals, *list); })
-      ->add_option("--region", list->region, "Only this one")
+      ->example("homeport queue group list --region sh")
+      ->add_option("--region", list->region, "List only this region's replica groups")
       ->type_name("REGION");
   const auto add = std::make_shared<Options>();
-  flags::App* adding = line.Add(noun, "add", "A group begins, while the region runs",
+  flags::App* adding = line.Add(noun, "add", "Add a replica group to a running region",
                                 [&globals, add] { return Add(globals, *add); });
+  adding->example("homeport queue group add --region sh --group 2 --wait 60");
   AddOptions(adding, add);
-  adding->add_option("--wait", add->wait_s, "Until the writers use it")->type_name("SECONDS");
+  adding->add_option("--wait", add->wait_s, "Wait up to this long for the writers to use the group")
+      ->type_name("SECONDS");
   const auto drain = std::make_shared<Options>();
-  flags::App* draining =
-      line.Add(noun, "drain", "A group takes no entries any more, and is retired once it may",
-               [&globals, drain] { return Drain(globals, *drain); });
+  flags::App* draining = line.Add(
+      noun, "drain", "Stop writing to a replica group, and retire it once nothing needs it",
+      [&globals, drain] { return Drain(globals, *drain); });
+  draining->example("homeport queue group drain --region sh --group 1");
   AddOptions(draining, drain);
-  draining->add_option("--wait", drain->wait_s, "Until it is retired")->type_name("SECONDS");
+  draining->add_option("--wait", drain->wait_s, "Wait up to this long for the group to be retired")
+      ->type_name("SECONDS");
 }
 
 }  // namespace homeport::cli

@@ -190,9 +190,11 @@ int ShowStatus(const Globals& globals, const Options& options) {
 void AddQueueStatus(CommandLine& line, flags::App* noun) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  flags::App* status = line.Add(noun, "status", "Replicas and streams, asked of the replicas",
-                                [&globals, options] { return ShowStatus(globals, *options); });
-  status->add_option("--region", options->region, "Only this one")->type_name("REGION");
+  flags::App* status =
+      line.Add(noun, "status", "Show every replica and stream by querying the replicas directly",
+               [&globals, options] { return ShowStatus(globals, *options); });
+  status->example("homeport queue status --region sh");
+  status->add_option("--region", options->region, "Show only this region")->type_name("REGION");
 }
 
 }  // namespace homeport::cli

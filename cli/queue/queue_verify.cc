@@ -136,9 +136,12 @@ int QueueVerify(const Globals& globals, const std::string& dir) {
 void AddQueueVerify(CommandLine& line, flags::App* noun) {
   auto dir = std::make_shared<std::string>();
   flags::App* command =
-      line.Add(noun, "verify", "Check a replica's directory while nothing uses it",
+      line.Add(noun, "verify", "Check a stopped replica's directory for torn or corrupt data",
                [&line, dir] { return QueueVerify(line.globals, *dir); });
-  command->add_option("directory", *dir, "The replica's directory")->required()->type_name("DIR");
+  command->example("homeport queue verify ./cluster/sh/replica-1");
+  command->add_option("directory", *dir, "The replica's data directory")
+      ->required()
+      ->type_name("DIR");
 }
 
 }  // namespace homeport::cli
