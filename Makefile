@@ -48,7 +48,7 @@ test-all:  ## Everything: the four targets below, runbooks, upgrade-test and doc
 	@$(MAKE) --no-print-directory --keep-going --jobs=1 lint test-release test-fuzz test-asan test-tsan \
 	  runbooks upgrade-test docker-test FROM=$(RELEASE) SCENARIOS=all
 
-test-release: test-programs docker-deps  ## The fast and the slow tests of the release build
+test-release: test-programs  ## The fast and the slow tests of the release build
 	@$(RUN_TESTS) all --build $(BUILD)
 
 test-fuzz: fuzzer  ## A few seconds of libFuzzer for each target

@@ -7,9 +7,10 @@
 #     Makes the library homeport_NAME of the listed sources.
 # homeport_program(NAME SOURCES... [WITH_BUGS] [GLIBC_HEAP] [USES ...] [LINK ...])
 #     Makes a program. It uses tcmalloc unless GLIBC_HEAP is given.
-# homeport_test(NAME SOURCES... [NO_THREADS] [SCHEMAS ...] [TIMEOUT seconds] [as for a program])
+# homeport_test(NAME SOURCES... [NO_THREADS] [SLOW filter] [SCHEMAS ...] [TIMEOUT seconds] ...)
 #     Makes a GoogleTest program, with one CTest entry for each test. Sources may be glob patterns.
-#     The ThreadSanitizer build leaves out a program with NO_THREADS.
+#     The ThreadSanitizer build leaves out a program with NO_THREADS. The tests that match the
+#     GoogleTest filter SLOW belong to the slow tier. The other arguments are those of a program.
 #
 # COLD libraries, programs' own sources and tests are compiled with less optimisation, because they
 # are not on the path of a message. WITH_BUGS links the copies of the PLANTED libraries in which
@@ -212,7 +213,7 @@ endfunction()
 
 include(GoogleTest)
 function(homeport_test name)
-  cmake_parse_arguments(A "GLIBC_HEAP;NO_THREADS;WITH_BUGS" "TIMEOUT" "SCHEMAS;USES;LINK" ${ARGN})
+  cmake_parse_arguments(A "GLIBC_HEAP;NO_THREADS;WITH_BUGS" "SLOW;TIMEOUT" "SCHEMAS;USES;LINK" ${ARGN})
   if(NOT A_TIMEOUT)
     set(A_TIMEOUT 120)
   endif()
@@ -229,5 +230,14 @@ function(homeport_test name)
     set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL TRUE)
     return()
   endif()
-  gtest_discover_tests(${name} PROPERTIES TIMEOUT ${A_TIMEOUT} PROCESSORS 2 DISCOVERY_TIMEOUT 60)
+  set(properties TIMEOUT ${A_TIMEOUT})
+  if(A_NO_THREADS OR HOMEPORT_SANITIZE)  # It computes and never waits, so it takes a whole core.
+    list(APPEND properties PROCESSORS 2)
+  endif()
+  gtest_discover_tests(${name} TEST_FILTER "*-${A_SLOW}" DISCOVERY_TIMEOUT 60
+    PROPERTIES ${properties})
+  if(A_SLOW)
+    gtest_discover_tests(${name} TEST_FILTER ${A_SLOW} DISCOVERY_TIMEOUT 60
+      PROPERTIES ${properties} LABELS slow COST 20)
+  endif()
 endfunction()

@@ -1,15 +1,15 @@
-# homeport_script_test(NAME SCRIPT [SECONDS n] [SLOW | FULL] [BUSY | ALONE] [TIMEOUT n] [ARGS ...])
+# homeport_script_test(NAME SCRIPT [SECONDS n] [SLOW] [BUSY | ALONE] [TIMEOUT n] [ARGS ...])
 #     Adds a test that is a Python script or another executable file. Exit code 77 means skipped.
 #
 # SECONDS is its nominal duration. Long tests start first, and slices of the slow tier are balanced
-# by it. A SLOW test runs in `make test` only when its slice is chosen, and a FULL test runs only in
-# `make test-all`. Tests run side by side, two for each core. A BUSY test takes a whole core, and
-# an ALONE test, which counts real seconds, takes the whole machine.
+# by it. A SLOW test runs in `make test` only when its slice is chosen. Tests run side by side, two
+# for each core. A BUSY test takes a whole core, and an ALONE test, which counts real seconds, takes
+# the whole machine.
 set(HOMEPORT_IRC_LOGS "${CMAKE_SOURCE_DIR}/../shared/data/ubuntu-irc" CACHE PATH
     "Real chat logs; tests that need them skip when they are not there")
 
 function(homeport_script_test name script)
-  cmake_parse_arguments(A "SLOW;FULL;BUSY;ALONE" "SECONDS;TIMEOUT" "ARGS" ${ARGN})
+  cmake_parse_arguments(A "SLOW;BUSY;ALONE" "SECONDS;TIMEOUT" "ARGS" ${ARGN})
   if(NOT A_TIMEOUT)
     set(A_TIMEOUT 300)
   endif()
@@ -31,7 +31,5 @@ function(homeport_script_test name script)
   endif()
   if(A_SLOW)
     set_tests_properties(${name} PROPERTIES LABELS slow)
-  elseif(A_FULL)
-    set_tests_properties(${name} PROPERTIES LABELS full)
   endif()
 endfunction()

@@ -3,7 +3,7 @@
 
     run_tests.py core|fast|all [--build DIR] [--filter REGEX]
 
-`core` is every test without the label `slow` or `full`. `fast` adds one slice of the slow tests,
+`core` is every test without the label `slow`. `fast` adds one slice of the slow tests,
 chosen by $HOMEPORT_COMMIT_SEED, so that all of them run in the course of many commits. With
 --filter, the tests whose names match are run whatever their tier, and it is an error if none does.
 """
@@ -88,7 +88,7 @@ def main() -> int:
     if arguments.tier != "all" and not arguments.filter.pattern:
         seed = int(os.environ.get("HOMEPORT_COMMIT_SEED", "0"))
         extra = slice_for(tests, seed) if arguments.tier == "fast" else []
-        tests = [test for test in tests if not test.labels & {"slow", "full"}] + extra
+        tests = [test for test in tests if "slow" not in test.labels] + extra
     return run(arguments.build, tests)
 
 

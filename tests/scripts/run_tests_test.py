@@ -14,7 +14,7 @@ SLOW = {f"slow{number}" for number in range(6)}
 class TiersTest(TreeTest):
     def setUp(self):
         super().setUp()
-        tests = {"quick": "", "container": "full", **dict.fromkeys(SLOW, "slow")}
+        tests = {"quick": "", **dict.fromkeys(SLOW, "slow")}
         self.write("CTestTestfile.cmake", "".join(
             f"add_test({name} touch {name}.ran)\n"
             f'set_tests_properties({name} PROPERTIES LABELS "{label}" COST 50)\n'
@@ -31,7 +31,7 @@ class TiersTest(TreeTest):
 
     def test_each_tier_runs_its_tests(self):
         self.assertEqual(self.ran("core"), {"quick"})
-        self.assertEqual(self.ran("all"), {"quick", "container"} | SLOW)
+        self.assertEqual(self.ran("all"), {"quick"} | SLOW)
 
     def test_the_slices_of_all_seeds_cover_the_slow_tier(self):
         runs = [self.ran("fast", seed=seed) for seed in range(6)]
@@ -41,7 +41,7 @@ class TiersTest(TreeTest):
             self.assertLess(len(run), len(SLOW))
 
     def test_a_filter_reaches_every_tier(self):
-        self.assertEqual(self.ran("fast", "--filter", "^cont|w3"), {"container", "slow3"})
+        self.assertEqual(self.ran("fast", "--filter", "w[35]"), {"slow3", "slow5"})
 
     def test_a_filter_that_matches_nothing_fails(self):
         code, said = self.script("run_tests.py", "fast", "--filter", "typo", "--build", self.root)
