@@ -79,13 +79,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(description="Run one tier of the tests.")
     parser.add_argument("tier", choices=("core", "fast", "all"))
     parser.add_argument("--build", default="build")
-    parser.add_argument("--filter", default="", type=re.compile, help="a regular expression")
+    parser.add_argument("--filter", default="", help="a regular expression")
     arguments = parser.parse_args()
-    tests = [test for test in list_tests(arguments.build) if arguments.filter.search(test.name)]
+    tests = [test for test in list_tests(arguments.build) if re.search(arguments.filter, test.name)]
     if not tests:
-        print(f"run_tests.py: no test matches '{arguments.filter.pattern}'", file=sys.stderr)
+        print(f"run_tests.py: no test matches '{arguments.filter}'", file=sys.stderr)
         return 1
-    if arguments.tier != "all" and not arguments.filter.pattern:
+    if arguments.tier != "all" and not arguments.filter:
         seed = int(os.environ.get("HOMEPORT_COMMIT_SEED", "0"))
         extra = slice_for(tests, seed) if arguments.tier == "fast" else []
         tests = [test for test in tests if "slow" not in test.labels] + extra
