@@ -2,10 +2,10 @@
 homeport_program(compat-client-program 9b9a805/client_program.cc LINK homeport_client)
 
 homeport_script_test(compat.checkers checkers_test.py SECONDS 1)
-homeport_script_test(compat.client_program client_program_test.py SECONDS 5)
+homeport_script_test(compat.client_program client_program_test.py SECONDS 5 BUSY)
 homeport_script_test(compat.interfaces interfaces_test.py SECONDS 45 BUSY ARGS ${CMAKE_BINARY_DIR})
 if(NOT HOMEPORT_SANITIZE)  # A sanitizer must be loaded first, and so must libfaketime.
-  homeport_script_test(compat.stored_data stored_data_test.py SECONDS 15)
+  homeport_script_test(compat.stored_data stored_data_test.py SECONDS 15 BUSY)
   homeport_script_test(compat.queue_program queue_program_test.py SECONDS 20 BUSY
     ARGS ${CMAKE_BINARY_DIR} ${CMAKE_CXX_COMPILER})
 endif()

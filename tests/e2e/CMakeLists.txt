@@ -1,6 +1,7 @@
 # End-to-end tests: real processes, driven through the CLI. Python's standard library only.
+# Each runs a cluster of a dozen processes, and so takes a core.
 macro(homeport_e2e_test name script)
-  homeport_script_test(e2e.${name} ${script} ${ARGN})
+  homeport_script_test(e2e.${name} ${script} BUSY ${ARGN})
 endmacro()
 
 # The core tests, which run on every commit.
@@ -32,10 +33,10 @@ homeport_e2e_test(failover_by_lease failover_by_lease_test.py SLOW ALONE SECONDS
 homeport_e2e_test(failover_on_etcd failover_on_etcd_test.py SLOW ALONE SECONDS 20)
 homeport_e2e_test(full_disk full_disk_test.py SLOW SECONDS 50)
 homeport_e2e_test(groups groups_test.py SLOW SECONDS 100 TIMEOUT 900)
-homeport_e2e_test(import_real_faults import_test.py SLOW BUSY SECONDS 130 TIMEOUT 1800
+homeport_e2e_test(import_real_faults import_test.py SLOW SECONDS 130 TIMEOUT 1800
   ARGS real faults)
-homeport_e2e_test(import_real_live import_test.py SLOW BUSY SECONDS 90 TIMEOUT 900 ARGS real live)
-homeport_e2e_test(import_real_quiet import_test.py SLOW BUSY SECONDS 120 TIMEOUT 900
+homeport_e2e_test(import_real_live import_test.py SLOW SECONDS 90 TIMEOUT 900 ARGS real live)
+homeport_e2e_test(import_real_quiet import_test.py SLOW SECONDS 120 TIMEOUT 900
   ARGS real quiet)
 homeport_e2e_test(left_behind left_behind_test.py SLOW SECONDS 25)
 homeport_e2e_test(names_conflict names_conflict_test.py SLOW SECONDS 20 TIMEOUT 600)

@@ -138,11 +138,11 @@ def main():
         two_terminals(cluster)
         try:
             cluster.run("chat", "alice", "--to", "bob", stdin=b"x" * 70000 + b"\n")
-            c.check([len(b) for _, b in cluster.inbox("bob")[0][-2:]] == [65536, 70000 - 65536], "a long line is cut in two")
+            c.wait_for("a long line is cut in two", lambda: [len(b) for _, b in cluster.inbox("bob")[0][-2:]] == [65536, 70000 - 65536])
             cluster.run("chat", "alice", "--to", "bob", stdin="中".encode() * 30000)
-            c.check([len(b) for _, b in cluster.inbox("bob")[0][-2:]] == [65535, 90000 - 65535], "between two characters")
+            c.wait_for("between two characters", lambda: [len(b) for _, b in cluster.inbox("bob")[0][-2:]] == [65535, 90000 - 65535])
             cluster.run("chat", "alice", stdin=b"/to bob\n" + b"x" * 65536 + b"/to carol\n")
-            c.check(cluster.inbox("bob")[0][-1][1] == b"/to carol", "its rest is no command")
+            c.wait_for("its rest is no command", lambda: cluster.inbox("bob")[0][-1][1] == b"/to carol")
         except c.CommandFailed as failed:
             raise AssertionError("a long line is sent in two") from failed
         try:

@@ -30,6 +30,7 @@ using core::Uin;
 using router::Client;
 
 constexpr std::chrono::milliseconds kTurn{5};
+constexpr std::chrono::seconds kDeliveryMax{30};
 
 struct Options {
   std::string config;
@@ -147,13 +148,19 @@ Result<Balance> Live(const Options& options) {
   talk.Run(StandardInputEnded);
   // Regions may have come back since.
   ASSIGN_OR_RETURN(const core::ClusterConfig now, core::LoadClusterConfig(options.config));
-  std::vector<std::vector<std::string>> inboxes(users.size());
-  RETURN_IF_ERROR(InParallel(now, users.size(), [&](Client& reader, size_t i) -> Status {
-    ASSIGN_OR_RETURN(inboxes[i], InboxOf(reader, users[i]));
-    return {};
-  }));
-  for (uint32_t i = 0; i < inboxes.size(); ++i) ledger.Received(i, inboxes[i]);
-  Balance balance = ledger.Close();
+  // The last messages were acknowledged by their senders' homes and may still be on their way.
+  const Instant deadline = SteadyNow() + kDeliveryMax;
+  Balance balance;
+  do {
+    std::vector<std::vector<std::string>> inboxes(users.size());
+    RETURN_IF_ERROR(InParallel(now, users.size(), [&](Client& reader, size_t i) -> Status {
+      ASSIGN_OR_RETURN(inboxes[i], InboxOf(reader, users[i]));
+      return {};
+    }));
+    Ledger trial = ledger;
+    for (uint32_t i = 0; i < inboxes.size(); ++i) trial.Received(i, inboxes[i]);
+    balance = trial.Close();
+  } while (balance.missing > 0 && balance.twice + balance.strange == 0 && SteadyNow() < deadline);
   core::Json json = {{"acknowledged", balance.acknowledged},
                      {"failed", talk.failed()},
                      {"why", talk.why()},
