@@ -22,6 +22,15 @@ pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(TCMALLOC REQUIRED IMPORTED_TARGET libtcmalloc_minimal)
 pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
 
+# CMake 3.25 turns libzmq's `-isystem DIR` into an include directory only when it first configures.
+# The changed command line would make the second build compile half of the project again.
+set(zmq_directories $CACHE{ZMQ_INCLUDE_DIRS} $CACHE{ZMQ_CFLAGS_OTHER})
+set(zmq_options $CACHE{ZMQ_CFLAGS_OTHER})
+list(FILTER zmq_directories INCLUDE REGEX "^/")
+list(FILTER zmq_options EXCLUDE REGEX "^(/|-isystem$)")
+set_target_properties(PkgConfig::ZMQ PROPERTIES
+  INTERFACE_INCLUDE_DIRECTORIES "${zmq_directories}" INTERFACE_COMPILE_OPTIONS "${zmq_options}")
+
 # RocksDB's archive: as a shared library it asks the loader for a thread-local counter at each comparison of two keys.
 find_library(ROCKSDB_ARCHIVE NAMES librocksdb.a rocksdb REQUIRED)
 add_library(homeport_rocksdb INTERFACE)

@@ -3,6 +3,7 @@
 import re
 import subprocess
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -57,6 +58,14 @@ class ProductsTest(unittest.TestCase):
                                  PROJECT / "router/client" / header)
             self.assertIn("commands.h", included)
             self.assertEqual(re.findall(r"\S*(?:capnp|/store/|/config/|/model/)\S*", included), [])
+
+    def test_configuring_again_changes_no_command_line(self):
+        with tempfile.TemporaryDirectory() as build:
+            commands = []
+            for _ in range(2):
+                output_of("cmake", "-S", PROJECT, "-B", build, "--preset", "release")
+                commands.append(Path(build, "compile_commands.json").read_text().splitlines())
+        self.assertEqual([line for line in commands[1] if line not in commands[0]][:1], [])
 
 
 if __name__ == "__main__":
