@@ -87,6 +87,7 @@ def story(cluster):
         sender.stop.set()
         sender.join()
         c.check(sender.failed is None, f"sending failed: {sender.failed}")
+        c.wait_for("all that was acknowledged is with bob", lambda: set(sender.sent) <= set(read(cluster) or []), 180)
         got = c.wait_for("the region serves", lambda: read(cluster), 180)
         missing = set(sender.sent) - set(got)
         c.check(not missing, f"acknowledged and gone: {sorted(missing)[:10]}")

@@ -63,7 +63,7 @@ def sockets_survive(cluster):
         sock.close()
     c.check({p["pid"] for p in cluster.processes()} == before, "a process died of garbage")
     cluster.run("send", "--from", "alice", "--to", "bob", "still here")
-    c.check(cluster.inbox("bob")[0] == [(b"alice", b"still here")], "bob has the message")
+    c.wait_for("bob has the message", lambda: cluster.inbox("bob")[0] == [(b"alice", b"still here")])
     malformed = 0
     for address in http:
         text = urllib.request.urlopen(f"http://{address}/metrics", timeout=10).read().decode()

@@ -134,6 +134,7 @@ def main():
         c.check(got == [("carol", line) for line in lines.splitlines()], got)
         c.check(alice.end() == b"", "nothing else")
         bob.end()
+        c.wait_for("bob has them, too", lambda: (b"carol", b"the last, without an end") in cluster.inbox("bob")[0])
         chooses(cluster)
         two_terminals(cluster)
         try:

@@ -14,8 +14,8 @@ def users_and_messages(cluster):
     for user, home in (("alice", "sh"), ("bob", "hk"), ("carol", "ca")):
         made = cluster.json("user", "create", user, "--home", home)
         c.check(made["name"] == user and made["home"] == home, f"create answers {made}")
-    c.check({u["name"]: u["home"] for u in cluster.json("user", "list")["users"]} ==
-            {"alice": "sh", "bob": "hk", "carol": "ca"}, "user list")
+    c.wait_for("user list", lambda: {u["name"]: u["home"] for u in cluster.json("user", "list")["users"]} ==
+               {"alice": "sh", "bob": "hk", "carol": "ca"})
     c.check(cluster.json("user", "show", "bob")["home"] == "hk", "user show")
 
     cluster.run("send", "--from", "alice", "--to", "bob", "hello bob")

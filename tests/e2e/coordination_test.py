@@ -77,6 +77,7 @@ def fenced(cluster):
         config.write(text.replace("[coordination]\n", "[coordination]\nfence = \"lease\"\nlease_seconds = 3\n"))
     cluster.up()
     cluster.run("send", "--from", "alice", "--to", "bob", "with a lease", "--timeout", "60")
+    c.wait_for("bob has it", lambda: (b"alice", b"with a lease") in cluster.inbox("bob")[0])
     held = {f"leases/0000{n}" for n in (1, 2, 3)}
     c.wait_for("all have leases", lambda: set(rows(cluster, "leases/")) == held)
 

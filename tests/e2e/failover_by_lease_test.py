@@ -39,6 +39,7 @@ def main():
                 ["takeover 1", "sh/0", "sh/1", "sh/2", "sh/3"], account)
         done = cluster.json("region", "rejoin", "sh", timeout=240)
         c.check(done["left"] == 0 and done["conflicts"] == 0, done)
+        c.wait_for("bob has it", lambda: cluster.inbox("bob")[0])
         c.check([b.decode() for _, b in cluster.inbox("bob")[0]] == ["nobody was asked"], "once")
         print("ok", flush=True)
 

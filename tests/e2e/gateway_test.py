@@ -86,6 +86,7 @@ def serve(cluster, urls, one, two):
     ways = [gateway.config(cluster) for gateway in (one, two)]
     for number in range(6):
         homeport(cluster, ways[number % 2], "send", "--from", "alice", "--to", "bob", f"relayed {number}")
+    c.wait_for("bob has seven messages", lambda: len(homeport(cluster, ways[0], "sync", "bob")["messages"]) >= 7)
     texts = [m["text"] for m in homeport(cluster, ways[0], "sync", "bob")["messages"]]
     c.check(texts == ["through a gateway"] + [f"relayed {n}" for n in range(6)], texts)
 

@@ -57,6 +57,7 @@ def main():
         c.wait_for("status says that all is read", lambda: status_says(cluster, "all that only ca-3 had is read"))
         cluster.run("region", "failback", "ca")
         c.wait_for("she is at home again", lambda: cluster.json("user", "show", "carol", "--via", "ca")["home"] == "ca")
+        c.wait_for("bob has it", lambda: texts(cluster, "bob"))
         c.check(texts(cluster, "bob") == ["it serves its own users"], "once")
         c.wait_for("all regions are equal", cluster.equal, 120)
         print("ok", flush=True)

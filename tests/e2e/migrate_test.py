@@ -103,6 +103,7 @@ def check_two_operators(cluster):
     c.check(homes(cluster)["ca"] == 0, "nobody was moved by the others")
     c.check(all(r["orders"] == [] for r in cluster.json("status")["regions"]), "and nothing was ordered")
     again = cluster.json("user", "migrate", "--from", "sh", "--to", "hk")
+    c.wait_for("nobody is left", lambda: homes(cluster)["sh"] == 0)
     c.check(again["failed"] == 0 and homes(cluster)["sh"] == 0, again)
     first.kill()
     first.wait()

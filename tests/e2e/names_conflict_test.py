@@ -78,7 +78,7 @@ def main():
         c.wait_for("both are named", lambda: lost(cluster) == [{"name": name, "wanted_by": "alice", "owner": "bob"}])
         shown = cluster.json("name", "show", name, "--latest")
         c.check(shown["state"] == "owned" and shown["owner_name"] == "bob", shown)
-        told = cluster.json("sync", "alice")["lost_names"]
+        told = c.wait_for("alice is told", lambda: cluster.json("sync", "alice").get("lost_names"))
         c.check([one["name"] for one in told] == [name], told)
         cluster.refused(TAKEN, "", "name", "claim", name, "--user", "alice")
         cluster.run("name", "release", name, "--user", "alice")

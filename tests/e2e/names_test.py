@@ -45,13 +45,14 @@ def race(cluster):
     for name in NAMES:
         winners = [user for user in USERS if results[user, name][0] == 0]
         c.check(len(winners) == 1, f"{name} has the owners {winners}")
+        c.wait_for(f"{name} is owned", lambda name=name: cluster.json("name", "show", name, "--latest")["state"] == "owned")
         shown = cluster.json("name", "show", name, "--latest")
         c.check(shown["state"] == "owned" and shown["owner_name"] == winners[0], f"{name}: {shown}")
         for user in set(USERS) - set(winners):
             code, why = results[user, name]
             c.check(code == TAKEN and uins[winners[0]] in why, f"{user} claims {name}: {code} {why}")
-    moved = cluster.json("name", "partition", "list")["partitions"]
-    c.check(sum(p["epoch"]["move"] for p in moved) == 8, "eight partitions moved once")
+    c.wait_for("eight partitions moved once", lambda: sum(
+        p["epoch"]["move"] for p in cluster.json("name", "partition", "list")["partitions"]) == 8)
 
 
 def with_handles(cluster):

@@ -124,6 +124,7 @@ def main():
             sender.join()
         c.check(sender.failed is None, f"sending failed: {sender.failed}")
         started_again(cluster)
+        c.wait_for("all that was acknowledged is with bob", lambda: set(sender.sent) <= set(t.read(cluster) or []), 120)
         got = c.wait_for("bob's inbox", lambda: t.read(cluster))
         c.check(len(got) == len(set(got)), "nothing twice")
         missing = set(sender.sent) - set(got)

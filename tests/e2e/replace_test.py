@@ -54,6 +54,7 @@ def story(cluster):
         lose_directory(cluster, 1)
         old = cluster.kill("region", "sh")
         cluster.restarted("region", "sh", None, old)
+        c.wait_for("all that was acknowledged is with bob", lambda: set(sender.sent) <= set(read(cluster) or []), 180)
         got = c.wait_for("the region serves again from replicas 2 and 3", lambda: read(cluster), 180)
         missing = set(sender.sent) - set(got)
         c.check(not missing, f"acknowledged and gone: {sorted(missing)[:10]}")

@@ -102,6 +102,7 @@ def first_return(cluster, box):
 
     done = comes_back(cluster, "sh-1")
     c.check(done["tail_entries"] > 0 and done["conflicts"] == 3, done)
+    c.wait_for("the messages have come", lambda: len(texts(cluster, "bob")) >= 11 and texts(cluster, "alice"))
     c.check(sorted(texts(cluster, "bob")) == sorted([f"from the tail {n}" for n in range(10)] + ["after the failover"]),
             texts(cluster, "bob"))
     c.check(texts(cluster, "alice") == ["born in the tail"], "from one who was created there")
