@@ -61,7 +61,8 @@ class EmbeddedClient final : public QueuedClient {
   Duration Look(Instant now) {
     Duration wait = std::chrono::seconds(1);
     for (auto it = pending_.begin(); it != pending_.end();) {
-      auto& [number, pending] = *it;
+      const auto number = it->first;
+      auto& pending = it->second;  // Clang 14 cannot capture a structured binding.
       if (pending.call.until <= now) {
         queue_.PutAnswer(number, NoAnswer(pending.sent && IsWrite(pending.call.request)));
         it = pending_.erase(it);
