@@ -20,6 +20,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 SLICE_SECONDS = 100  # The nominal length of one slice of the slow tier.
+FAILURE_LINES = 8  # How much of a failed test's output is repeated at the end of the run.
 
 
 @dataclass(frozen=True)
@@ -66,10 +67,16 @@ def run(build: str, tests: list[Test]) -> int:
         numbers.write_text("0,0,0," + ",".join(str(test.number) for test in tests) + "\n")
         done = subprocess.run(
             ["ctest", "--test-dir", build, "--output-on-failure", "--no-tests=error",
-             "--parallel", str(slots), "-I", numbers, "--output-junit", report])
+             "--parallel", str(slots), "-I", numbers, "--output-junit", report,
+             "--test-output-size-failed", str(1 << 24)])
         for case in ElementTree.parse(report).iter("testcase") if report.exists() else ():
-            if case.find("skipped") is not None:
-                output = case.findtext("system-out", "")
+            output = case.findtext("system-out", "")
+            if case.find("failure") is not None:
+                # CTest prints it too, but far from the end, which is all that some logs keep.
+                print(f"{case.get('name')} ended with:")
+                for line in output.splitlines()[-FAILURE_LINES:]:
+                    print("    " + line[:500])
+            elif case.find("skipped") is not None:
                 reasons = re.findall(r"(?:SKIPPED:|Skipped\n) *(.*)", output)
                 print(f"Skipped {case.get('name')}: {' '.join(reasons)}")
     return done.returncode

@@ -53,6 +53,11 @@ class TiersTest(TreeTest):
                    "".join(f"add_test(t{number} touch t{number}.ran)\n" for number in range(1, 25)))
         self.assertEqual(self.ran("all", "--filter", "t3|t24"), {"t3", "t24"})
 
+    def test_the_run_ends_with_the_cause_of_a_failure(self):
+        self.write("CTestTestfile.cmake", 'add_test(broken sh -c "seq 100 && echo why && false")\n')
+        said = self.script("run_tests.py", "fast", "--build", self.root)[1]
+        self.assertIn("    100\n    why\n", said.split("broken ended with:")[1])
+
     def test_a_failing_test_fails_the_run(self):
         self.write("CTestTestfile.cmake", "add_test(broken false)\n")
         self.assertNotEqual(self.script("run_tests.py", "fast", "--build", self.root)[0], 0)
