@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 
 #include "cli/common/journal.h"
 #include "cli/common/verbs.h"
@@ -99,10 +100,10 @@ void PrintAdded(const Globals& globals, const RegionConfig& region, const std::s
   table.Print();
 }
 
-// The region, as it stands in the configuration when this returns. `record`: in the journal, of who
-// adds it already.
+// Returns the region as the configuration now has it, and begins its record in `journal`. If another
+// operator is adding the region, the record is shared.
 Result<RegionConfig> AddOrFind(const Connection& connection, const Options& options,
-                               std::string* from, uint64_t* record) {
+                               std::string* from, std::optional<Journal>* journal) {
   const ClusterConfig& config = connection.config;
   if (const RegionConfig* known = config.FindRegion(options.region)) {
     if (!router::IsBootstrapping(config.DirectoryOf(*known))) {
@@ -110,7 +111,9 @@ Result<RegionConfig> AddOrFind(const Connection& connection, const Options& opti
           fmt::format("there is a region {} already; choose another name", known->name));
     }
     const auto begun = FindRunning(*connection.client, "add", *known);
-    if (begun) *record = begun->id;
+    journal->emplace(connection.client.get(), "add", known->name, known->incarnation,
+                     begun ? begun->id : 0);
+    (*journal)->Begin();
     Say(fmt::format("{} is being added already{}; this looks on", known->name,
                     begun ? ", " + ByWhom(*begun) : ""));
     return *known;
@@ -124,7 +127,14 @@ Result<RegionConfig> AddOrFind(const Connection& connection, const Options& opti
   ASSIGN_OR_RETURN(const Incarnation number, ClaimRegionNumber(config, options.region));
   int port = base_port;
   const RegionConfig region = NewRegion(options.region, number, options.groups, &port);
-  RETURN_IF_ERROR(MakeRegion(config, region, *from));
+  // The record comes first: once the configuration has the region, the daemons restart.
+  journal->emplace(connection.client.get(), "add", fmt::format("{} --from {}", region.name, *from),
+                   region.incarnation);
+  (*journal)->Begin();
+  if (Status failed = MakeRegion(config, region, *from); !failed.ok()) {
+    (*journal)->End(core::JournalState::kFailed, {}, {failed.message()});
+    return failed;
+  }
   if (!config.paths.empty()) {
     Say(fmt::format("{} has no [[path]]: it and the others see one another directly", region.name));
   }
@@ -140,26 +150,22 @@ int Add(const Globals& globals, const Options& options) {
   const auto connection = ConnectCluster(globals, kSourceTimeout);
   if (!connection.ok()) return PrintError(kVerb, connection.status());
   std::string from;
-  uint64_t record = 0;
-  const auto region = AddOrFind(*connection, options, &from, &record);
+  std::optional<Journal> journal;
+  const auto region = AddOrFind(*connection, options, &from, &journal);
   if (!region.ok()) return PrintError(kVerb, region.status());
-  Journal journal(connection->client.get(), "add",
-                  from.empty() ? region->name : fmt::format("{} --from {}", region->name, from),
-                  region->incarnation, record);
-  journal.Begin();
   turn->reset();  // who comes next finds the record
   Say(
       fmt::format("{} is a region of {} now; the daemons of the others are started again, one "
                   "after the other",
                   region->name, connection->config.file));
   const Status ready = AwaitRegionReady(*region, options.wait_s);
-  journal.End(ready.ok() ? core::JournalState::kDone : core::JournalState::kFailed, {},
-              ready.ok() ? std::vector<std::string>() : std::vector{ready.message()});
+  journal->End(ready.ok() ? core::JournalState::kDone : core::JournalState::kFailed, {},
+               ready.ok() ? std::vector<std::string>() : std::vector{ready.message()});
   if (!ready.ok()) {
     return PrintError(kVerb, ready, "it goes on by itself; the same command looks on");
   }
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begun;
-  PrintAdded(globals, *region, from, took.count(), journal.number());
+  PrintAdded(globals, *region, from, took.count(), journal->number());
   Say(
       fmt::format("users can be created there (--home {0}) and moved there (`homeport user migrate "
                   "NAME --to {0}`); `homeport verify` compares it with the others",

@@ -83,6 +83,14 @@ def killed(cluster, region):
     cluster.restarted("region", region, None, pid)
 
 
+def knows(cluster, region, user, home):
+    try:
+        shown = cluster.json("user", "show", user, "--via", region)
+    except c.CommandFailed:
+        return False
+    return shown["home"] == home and not shown.get("moving")
+
+
 def added_with_deaths(cluster):
     """A second one, from the first; every daemon is killed once while it is added."""
     command = cluster.start("region", "add", "sg", "--from", "tk")
@@ -93,13 +101,17 @@ def added_with_deaths(cluster):
                                               for p in cluster.processes()))
     for region in ("sg", "tk", "sh", "hk"):
         killed(cluster, region)
-    cluster.run("user", "create", "erin", "--home", "sg", "--timeout", "120")
+    cluster.run("user", "create", "erin", "--home", "sg", "--timeout", "110")
+    # A killed daemon has lost its unflushed rows, and serves older reads until it has replayed them.
+    for region in ("sg", "tk", "sh", "hk"):
+        c.wait_for(f"{region} has caught up", lambda: knows(cluster, region, "erin", "sg")
+                   and knows(cluster, region, "dave", "tk"), 120)
 
 
 def started_again(cluster):
     cluster.down()
     cluster.up()
-    c.check(all(r["ready"] for r in cluster.json("status")["regions"]), "all four")
+    c.wait_for("all four are ready", lambda: [r.get("ready") for r in cluster.json("status")["regions"]] == [True] * 4)
 
 
 def main():
