@@ -5,27 +5,53 @@
 
 namespace homeport::core {
 
+class MemoryStore::RowsView final : public StoreView {
+ public:
+  explicit RowsView(const Rows* rows) : rows_(*rows) {}
+
+  std::optional<std::string> Get(std::string_view key) const override {
+    const auto row = rows_.find(key);
+    if (row == rows_.end()) return std::nullopt;
+    return row->second;
+  }
+
+  void Scan(std::string_view first, std::string_view end,
+            const std::function<bool(std::string_view, std::string_view)>& visit) const override {
+    for (auto row = rows_.lower_bound(first); row != rows_.end(); ++row) {
+      if (!end.empty() && row->first >= end) return;
+      if (!visit(row->first, row->second)) return;
+    }
+  }
+
+  std::optional<std::pair<std::string, std::string>> Last(std::string_view first,
+                                                          std::string_view end) const override {
+    const auto after = end.empty() ? rows_.end() : rows_.lower_bound(end);
+    if (after == rows_.begin()) return std::nullopt;
+    const auto last = std::prev(after);
+    if (last->first < first) return std::nullopt;
+    return std::make_pair(last->first, last->second);
+  }
+
+ private:
+  const Rows& rows_;
+};
+
 std::optional<std::string> MemoryStore::Get(std::string_view key) const {
-  const auto row = rows_.find(key);
-  if (row == rows_.end()) return std::nullopt;
-  return row->second;
+  return RowsView(&rows_).Get(key);
 }
 
 void MemoryStore::Scan(std::string_view first, std::string_view end,
                        const std::function<bool(std::string_view, std::string_view)>& visit) const {
-  for (auto row = rows_.lower_bound(first); row != rows_.end(); ++row) {
-    if (!end.empty() && row->first >= end) return;
-    if (!visit(row->first, row->second)) return;
-  }
+  RowsView(&rows_).Scan(first, end, visit);
 }
 
 std::optional<std::pair<std::string, std::string>> MemoryStore::Last(std::string_view first,
                                                                      std::string_view end) const {
-  const auto after = end.empty() ? rows_.end() : rows_.lower_bound(end);
-  if (after == rows_.begin()) return std::nullopt;
-  const auto last = std::prev(after);
-  if (last->first < first) return std::nullopt;
-  return std::make_pair(last->first, last->second);
+  return RowsView(&rows_).Last(first, end);
+}
+
+std::unique_ptr<StoreView> MemoryStore::Flushed() const {
+  return std::make_unique<RowsView>(&flushed_);
 }
 
 Status MemoryStore::Write(const WriteBatch& batch) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <string>
 
 #include "core/store/store.h"
@@ -27,9 +28,12 @@ class MemoryStore : public Store {
   // Batches written so far. A flush that began then makes no more durable than these.
   uint64_t written() const { return written_; }
   void FlushThrough(uint64_t written);
+  // Returns a view of the rows that would survive Crash(0). It must not outlive this store.
+  std::unique_ptr<StoreView> Flushed() const;
 
  private:
   using Rows = std::map<std::string, std::string, std::less<>>;
+  class RowsView;
   static void Apply(const WriteBatch& batch, Rows* rows);
 
   // rows_ == flushed_ with unflushed_ applied in order.

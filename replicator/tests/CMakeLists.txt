@@ -1,5 +1,5 @@
 # The simulator of whole regions.
-homeport_library(region_world world.cc world_checks.cc witness.cc failovers.cc
+homeport_library(region_world world.cc world_checks.cc witness.cc failovers.cc trace.cc
   USES replicator quorum_queue/replica quorum_queue/repair LINK GTest::gtest)
 
 homeport_test(replicator_test unit/*_test.cc worlds/*_test.cc WITH_BUGS NO_THREADS TIMEOUT 400

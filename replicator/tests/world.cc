@@ -14,6 +14,7 @@
 #include "core/messaging/query/queries.h"
 #include "core/messaging/query/sync.h"
 #include "quorum_queue/protocol/codec.h"
+#include "replicator/tests/trace.h"
 
 namespace homeport::replicator {
 
@@ -78,7 +79,8 @@ bool World::StepOnce(Instant until) {
   size_t due = 0;
   for (size_t i = 0; i < nodes_.size(); ++i) {
     if (!Answers(i)) continue;
-    const std::optional<Instant> deadline = nodes_[i].region->NextDeadline();
+    if (!nodes_[i].deadline.has_value()) nodes_[i].deadline = nodes_[i].region->NextDeadline();
+    const std::optional<Instant> deadline = *nodes_[i].deadline;
     if (!deadline.has_value()) continue;
     // A turn takes time, or a region with more to do would stop the clock.
     const Instant at = std::max(*deadline, now_ + std::chrono::microseconds(20));
@@ -134,6 +136,7 @@ void World::StartRegion(size_t at) {
   ++node.life;
   node.known = options_.regions;
   node.counts = true;
+  node.deadline.reset();
   node.turn_under_way = false;
   node.relay_sync_under_way = false;
   RegionOptions options = options_.region;
@@ -214,6 +217,7 @@ void World::StepRegion(size_t at, RegionEvent event) {
   }
   std::vector<RegionEffect> effects;
   node.region->Step(now_, std::move(event), &effects);
+  node.deadline.reset();
   EndTurnSoon(at);
   Carry(at, std::move(effects));
 }
@@ -228,6 +232,7 @@ void World::EndTurnSoon(size_t at) {
     if (node.paused) return;  // it ends when the process goes on
     std::vector<RegionEffect> turn;
     node.region->Step(now_, EndOfTurn{WallOf(at)}, &turn);
+    node.deadline.reset();
     Carry(at, std::move(turn));
   });
 }
@@ -275,6 +280,7 @@ void World::Carry(size_t at, std::vector<RegionEffect> effects) {
           news->trimmed = std::min(news->trimmed + 1, news->committed);
         }
         CheckTrim(at, news->stream, news->trimmed);
+        TraceAppend(now_, *news);
       }
       SendToReplica(at, std::move(*send));
     } else if (auto* append = std::get_if<RelayAppend>(&effect)) {
@@ -335,6 +341,11 @@ void World::Carry(size_t at, std::vector<RegionEffect> effects) {
       }
     }
   }
+}
+
+void World::SetTakeovers(core::Takeovers takeovers) {
+  if (takeovers.count() > takeovers_.count()) TraceTakeover(now_, takeovers.all().back());
+  takeovers_ = std::move(takeovers);
 }
 
 void World::MoveTakeoverCursors(size_t at) {

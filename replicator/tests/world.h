@@ -127,7 +127,7 @@ class World {
     clerk_ = std::move(clerk);
   }
   // All that are committed. The dead are not looked at any more.
-  void SetTakeovers(core::Takeovers takeovers) { takeovers_ = std::move(takeovers); }
+  void SetTakeovers(core::Takeovers takeovers);
   bool IsDead(size_t region) const { return takeovers_.IsDead(incarnation(region)); }
   uint32_t takeovers() const { return takeovers_.count(); }
   size_t deaths() const {  // of regions, of which a takeover may have several
@@ -155,7 +155,10 @@ class World {
   const core::StoreView& rows(size_t region) const;
   // Its disk, with all that it has written unless that is full.
   FullableStore& store(size_t region);
-  Region& region(size_t region) { return *nodes_[region].region; }
+  Region& region(size_t region) {
+    nodes_[region].deadline.reset();  // The caller may step it.
+    return *nodes_[region].region;
+  }
   uint16_t shards() const { return options_.shards; }
   // Live regions that serve this user or group, by their own stores.
   std::vector<size_t> ServingRegions(core::Uin uin) const;
@@ -208,6 +211,8 @@ class World {
     bool relay_sync_under_way = false;
     bool turn_under_way = false;
     bool paused = false;
+    // The region's NextDeadline(), if it has not been stepped since it was asked.
+    std::optional<std::optional<Instant>> deadline;
     std::vector<RegionEvent> waiting;  // while it is paused
     core::WallMs clock_off{0};
     // Relay log: on disk, and appended only.

@@ -19,16 +19,14 @@ void World::CheckTrim(size_t at, StreamId stream, Seq through) {
   for (size_t other = 0; other < nodes_.size(); ++other) {
     if (given_up_.contains(other) || !nodes_[other].counts || IsDead(other)) continue;
     if (IsDead(at) && !Knows(at, other)) continue;  // nobody asks the dead for it
-    core::MemoryStore durable = nodes_[other].store;
-    durable.Crash(0);
-    const Seq applied = core::AppliedSeq(durable, stream);
+    const Seq applied = core::AppliedSeq(*nodes_[other].store.Flushed(), stream);
     if (applied < through) {
       violations_.push_back(fmt::format("region {} trims {} to {}, region {} has only {} on disk",
                                         at, stream, through, other, applied));
     }
   }
-  core::MemoryStore durable = nodes_[at].store;
-  durable.Crash(0);
+  const auto flushed = nodes_[at].store.Flushed();
+  const core::StoreView& durable = *flushed;
   for (const auto& [place, address] : intents_[stream]) {
     if (place.seq > through) break;
     if (given_up_.contains(address.region.value() - 1u)) continue;
@@ -84,9 +82,8 @@ std::string World::MissingInRelay(size_t region) const {
     Seq everywhere = lag.applied;
     for (size_t other = 0; other < nodes_.size(); ++other) {
       if (other == region || !nodes_[other].counts) continue;
-      core::MemoryStore durable = nodes_[other].store;
-      durable.Crash(0);
-      everywhere = std::min(everywhere, core::AppliedSeq(durable, lag.stream));
+      const auto durable = nodes_[other].store.Flushed();
+      everywhere = std::min(everywhere, core::AppliedSeq(*durable, lag.stream));
     }
     for (Seq seq = everywhere + 1; seq <= lag.applied; ++seq) {
       if (LoadFrom(node, {lag.stream, seq}).empty()) {
