@@ -56,7 +56,7 @@ std::string TextOfValue(const core::TailRow& row) {
       return fmt::format("failover={} of={}", conflict.takeover, FormatPlace(conflict.stamp));
     }
     case Table::kTaken: {
-      const auto taken = core::DecodeTaken(row.value).value_or(core::Taken());
+      const auto taken = core::DecodeTaken(row.value).value_or(core::Taken()).last;
       return fmt::format("failover={} of={} as={}", taken.takeover, FormatPlace(taken.stamp),
                          FormatPlace(taken.as));
     }

@@ -8,6 +8,7 @@
 #include "core/messaging/failover/conflicts.h"
 #include "core/messaging/failover/missed.h"
 #include "core/messaging/failover/released_names.h"
+#include "core/messaging/failover/tail_decision.h"
 #include "core/messaging/failover/tail_entry.h"
 #include "core/messaging/model/executed.h"
 #include "core/messaging/model/group_places.h"
@@ -211,25 +212,22 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
     default:
       break;
   }
-  const std::optional<Taken> before = FindTaken(owner, row.key);
-  const bool is_same_tail = before.has_value() && before->takeover == news.takeover;
-  if (is_same_tail && row.stamp < before->stamp) return;
-  const bool comes_again = is_same_tail && row.stamp == before->stamp;
-  // Whoever serves a user after a takeover writes with an epoch in it, or in a later one; and who
-  // had moved on from the dead region before, with one above the row's.
-  const Stamp last = LastChangeOf(row.key);
-  const bool is_free = IsUnchanged(last, row, news) || (is_same_tail && before->as == last) ||
-                       HOMEPORT_PLANTED("tail-overwrites");
-  // What could not be taken is tried again: it may have lacked a row that was restated since.
-  const bool was_refused =
-      is_same_tail && is_free &&
-      view.FindLive(ConflictKey(shard(), owner, row.key, news.takeover)).has_value();
-  if (comes_again && !was_refused) return;
-  const bool stands = StandsAlready(owner, row);
-  const bool is_taken = stands || (is_free && TakeRow(owner, row).ok());
-  if (!is_taken && !comes_again) AddConflict(owner, row, news);
-  if (is_taken && was_refused) DropConflict(owner, row, news);
-  if (is_taken && !stands && !row.deleted && TableOf(row.key) == Table::kMember) {
+  TailRowFacts facts;
+  facts.takeover = news.takeover;
+  facts.stamp = row.stamp;
+  facts.last_change = HOMEPORT_PLANTED("tail-overwrites") ? Stamp() : LastChangeOf(row.key);
+  facts.is_equal = StandsAlready(owner, row);
+  if (const auto taken = FindTaken(owner, row.key)) facts.note = taken->Of(news.takeover);
+  if (const auto listed = view.FindLive(ConflictKey(shard(), owner, row.key, news.takeover))) {
+    facts.conflict = DecodeConflict(*listed).value_or(Conflict()).stamp;
+  }
+  const TailDecision decision = DecideTailRow(facts);
+  if (decision.action == TailAction::kSkip) return;
+  const bool is_applied = decision.action == TailAction::kApply && TakeRow(owner, row).ok();
+  const bool is_taken = is_applied || decision.action == TailAction::kAccept;
+  if (!is_taken && decision.lists_conflict) AddConflict(owner, row, news);
+  if (is_taken && decision.drops_conflict) DropConflict(owner, row, news);
+  if (is_applied && !row.deleted && TableOf(row.key) == Table::kMember) {
     const int64_t joined_at_ms = DecodeMember(row.value).value_or(now_ms());
     const Uin user = UserOfMemberKey(row.key);
     const auto left_at = view.FindLive(LeftAtKey(shard(), owner, user));
@@ -242,7 +240,7 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
   // still come, from another dead region.
   if (is_taken && as.epoch.takeover < news.takeover && row.stamp <= as) return;
   if (HOMEPORT_PLANTED("taken-forgotten")) return;
-  NoteTaken(owner, row.key, {news.takeover, row.stamp, is_free ? as : Stamp()});
+  NoteTaken(owner, row.key, {news.takeover, row.stamp, decision.is_free ? as : Stamp()});
 }
 
 std::optional<Taken> Evaluator::Impl::FindTaken(Uin owner, const std::string& row) const {
@@ -250,7 +248,9 @@ std::optional<Taken> Evaluator::Impl::FindTaken(Uin owner, const std::string& ro
   return bytes.has_value() ? DecodeTaken(*bytes) : std::nullopt;
 }
 
-void Evaluator::Impl::NoteTaken(Uin owner, const std::string& row, const Taken& taken) {
+void Evaluator::Impl::NoteTaken(Uin owner, const std::string& row, const TakenNote& note) {
+  Taken taken = FindTaken(owner, row).value_or(Taken{note});
+  taken.Add(note);
   PutNext(TakenKey(shard(), owner, row), owner, EncodeTaken(taken));
 }
 
@@ -491,7 +491,8 @@ void Evaluator::Impl::TakeDevice(Uin user, const TailRow& row, const TailNews& n
   const bool is_there = counters.Find(number) != nullptr;
   const std::optional<Taken> before = FindTaken(user, row.key);
   const Stamp last = LastChangeOf(row.key);
-  const bool is_free = IsUnchanged(last, row, news) || (before.has_value() && before->as == last);
+  const bool is_free = IsUnchangedSince(news.takeover, row.stamp, last) ||
+                       (before.has_value() && before->last.as == last);
   if (row.deleted) {
     if (!is_free) return;
     // Also one that is not here: an older copy may still come, from another dead region.

@@ -252,17 +252,13 @@ struct Evaluator::Impl {
   void LearnRow(Uin owner, const TailRow& row, const TailNews& news);
   Stamp LastChangeOf(const std::string& key) const;
   std::optional<Taken> FindTaken(Uin owner, const std::string& row) const;
-  void NoteTaken(Uin owner, const std::string& row, const Taken& taken);
+  void NoteTaken(Uin owner, const std::string& row, const TakenNote& note);
   bool StandsAlready(Uin owner, const TailRow& row) const;
   Status TakeRow(Uin owner, const TailRow& row);
   Status TakeMember(Uin group, Uin user, bool joins);
   std::optional<GroupMessage> FindPosted(Uin group, uint64_t group_seq) const;
   uint64_t LastPostedBefore(Uin group, int64_t at_ms);
   void SendMissed(Uin group, Missed missed, const TailNews& news);
-  // What stands there, last changed at `last`, is what the dead region had changed.
-  static bool IsUnchanged(const Stamp& last, const TailRow& row, const TailNews& news) {
-    return last.epoch.takeover < news.takeover && last < row.stamp;
-  }
   Status TakeAccount(const TailRow& row);
   // The stamp of the owner's next change of that row, whose versions count its own changes.
   Stamp NextStamp(const std::string& key, Uin owner);

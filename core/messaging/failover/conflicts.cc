@@ -9,18 +9,49 @@
 
 namespace homeport::core {
 
+namespace {
+
+template <class Builder>
+void FillNote(const TakenNote& note, Builder out) {
+  out.setTakeover(note.takeover);
+  FillStamp(note.stamp, out.initStamp());
+  FillStamp(note.as, out.initAs());
+}
+
+template <class Reader>
+TakenNote ReadNote(Reader in) {
+  return {in.getTakeover(), ReadStamp(in.getStamp()), ReadStamp(in.getAs())};
+}
+
+}  // namespace
+
+std::optional<TakenNote> Taken::Of(uint32_t takeover) const {
+  if (last.takeover == takeover) return last;
+  for (const TakenNote& note : others) {
+    if (note.takeover == takeover) return note;
+  }
+  return std::nullopt;
+}
+
+void Taken::Add(const TakenNote& note) {
+  others.push_back(std::exchange(last, note));
+  std::erase_if(others, [&](const TakenNote& other) { return other.takeover == note.takeover; });
+}
+
 std::string EncodeTaken(const Taken& taken) {
   return Encode<wire::Taken>([&](wire::Taken::Builder out) {
     out.setVersion(kRowVersion);
-    out.setTakeover(taken.takeover);
-    FillStamp(taken.stamp, out.initStamp());
-    FillStamp(taken.as, out.initAs());
+    FillNote(taken.last, out);
+    if (taken.others.empty()) return;
+    auto others = out.initOthers(static_cast<unsigned>(taken.others.size()));
+    for (unsigned i = 0; i < others.size(); ++i) FillNote(taken.others[i], others[i]);
   });
 }
 
 std::optional<Taken> DecodeTaken(std::string_view bytes) {
   return DecodeValue<wire::Taken, Taken>(bytes, [](auto in, Taken* out) -> Status {
-    *out = {in.getTakeover(), ReadStamp(in.getStamp()), ReadStamp(in.getAs())};
+    out->last = ReadNote(in);
+    for (const auto other : in.getOthers()) out->others.push_back(ReadNote(other));
     return {};
   });
 }

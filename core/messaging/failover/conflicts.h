@@ -18,11 +18,20 @@ namespace homeport::core {
 
 // That a row of a tail was looked at: it comes again when an heir of the heir reads what that one
 // had sent on.
-struct Taken {
+struct TakenNote {
   uint32_t takeover = 0;  // in which its region died
   Stamp stamp;            // that it had there
   Stamp as;               // that it got here; Stamp(): it is in conflict
-  bool operator==(const Taken&) const = default;
+  bool operator==(const TakenNote&) const = default;
+};
+// The notes of one row, one for each failover whose tails had the row.
+struct Taken {
+  TakenNote last;  // The note that was written last.
+  std::vector<TakenNote> others = {};
+
+  std::optional<TakenNote> Of(uint32_t takeover) const;
+  // Replaces the note of the same failover, and keeps the rest.
+  void Add(const TakenNote& note);
 };
 std::string EncodeTaken(const Taken& taken);
 std::optional<Taken> DecodeTaken(std::string_view bytes);

@@ -154,7 +154,9 @@ struct Conflict {
 # One as it is told: the row that it is about, by its whole key, and what stands there now.
 struct ListedConflict { version @0 :UInt16; owner @1 :UInt64; row @2 :Data; old @3 :Data; now @4 :Data; }
 # That a row of a dead region's tail was looked at, and the stamp that it got here; none: it is in conflict.
-struct Taken { version @0 :UInt16; as @1 :Stamp; takeover @2 :UInt32; stamp @3 :Stamp; }
+struct Taken { version @0 :UInt16; as @1 :Stamp; takeover @2 :UInt32; stamp @3 :Stamp; others @4 :List(TakenNote); }
+# The same for the tails of another failover.
+struct TakenNote { takeover @0 :UInt32; stamp @1 :Stamp; as @2 :Stamp; }
 # Commands that a user or group executed under an id of their client, and what was answered; the last ones.
 struct Executed { version @0 :UInt16; commands @1 :List(ExecutedCommand); }
 struct ExecutedCommand { id @0 :UInt64; device @1 :UInt16; changed @2 :Bool; }
