@@ -376,6 +376,11 @@ CommandResult Evaluator::Impl::operator()(const TakeHandle& command) {
   const auto before = std::find_if(owned.handles.begin(), owned.handles.end(),
                                    [&](const OwnedHandle& one) { return one.name == *folded; });
   if (before != owned.handles.end() && before->lost_to == Uin()) {
+    // The partition may have given the handle to someone else when this claim ended. The later
+    // claim proves nothing: it may come from a tail, and the partition may be about to refuse it.
+    if (command.claim < before->claim && command.claim <= owned.ended_through) {
+      return Refused(Status::Refused("this claim has ended; claim the name again"));
+    }
     // Its owner may have released it elsewhere and claimed it anew, which this home has not heard
     // yet: what was released must not take away what is taken now.
     const bool is_newer = command.claim > before->claim;
