@@ -63,7 +63,16 @@ CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
   }
   CommandResult result;
   std::string key = RememberedKeyOf(command.from, kSentByOwner, command.client_message);
+  const uint32_t fingerprint = FingerprintOfBody(command.body);
   if (const auto first = FindRemembered(key); first.has_value()) {
+    const bool has_other_recipient = first->to != Uin() && first->to != command.to;
+    if (has_other_recipient || !IsRetryOf(first->fingerprint, fingerprint)) {
+      return Refused(Status::Refused(fmt::format(
+          "client message id {} was already used for a message {}, so nothing was sent; use a new "
+          "id for each message, and the same id only to retry it",
+          command.client_message.value(),
+          has_other_recipient ? "to a different recipient" : "with a different body")));
+    }
     result.message = first->message;
     return result;
   }
@@ -78,6 +87,7 @@ CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
   intent.message = {result.message, command.from, command.client_message,
                     now_ms(),       command.body, epoch};
   Remembered sent{result.message, now_ms(), 0, command.to};
+  sent.fingerprint = fingerprint;
   // Also for one device alone: it may not be what this was sent from, and others may follow it.
   if (!view.CountersOf(command.from).devices.empty()) {
     sent.to_sender = intent.to_sender = command.to_group;

@@ -7,7 +7,7 @@ namespace homeport::core {
 
 // Commands that have an id are executed once, however late they come again (executed.h).
 
-CommandResult Evaluator::Impl::RunOnce(Uin owner, ClientMessageId once,
+CommandResult Evaluator::Impl::RunOnce(Uin owner, ClientMessageId once, uint32_t fingerprint,
                                        const std::function<CommandResult()>& run) {
   std::string key = ExecutedKey(shard(), owner);
   const std::optional<Row> row = view.Find(key);
@@ -16,6 +16,11 @@ CommandResult Evaluator::Impl::RunOnce(Uin owner, ClientMessageId once,
   const auto before = std::find_if(known.begin(), known.end(),
                                    [&](const auto& command) { return command.once == once; });
   if (before != known.end()) {
+    if (!IsRetryOf(before->fingerprint, fingerprint)) {
+      return Refused(Status::Refused(
+          "this client message id was already used for a different command, so nothing was done; "
+          "use a new id for each command, and the same id only to retry it"));
+    }
     CommandResult result;
     result.changed = before->changed;
     result.device = before->device;
@@ -24,7 +29,7 @@ CommandResult Evaluator::Impl::RunOnce(Uin owner, ClientMessageId once,
   CommandResult result = run();
   if (!result.status.ok()) return result;
   if (known.size() >= kExecutedMax) known.erase(known.begin());
-  known.push_back({once, result.device, result.changed});
+  known.push_back({once, result.device, result.changed, fingerprint});
   const Version version = row.has_value() ? row->stamp.version + 1 : kFirst;
   Put(key, {view.ResidenceOf(owner).at.epoch, version}, EncodeExecuted(known));
   return result;

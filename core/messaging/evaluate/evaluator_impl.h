@@ -21,6 +21,7 @@
 #include "core/messaging/evaluate/evaluator.h"
 #include "core/messaging/failover/conflicts.h"
 #include "core/messaging/failover/missed.h"
+#include "core/messaging/model/fingerprint.h"
 #include "core/messaging/model/handles.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
@@ -137,7 +138,8 @@ struct Evaluator::Impl {
   CommandResult Run(const One& command) {
     if constexpr (KeyedCommand<One>) {
       if (IdempotencyKeyOf(command) != ClientMessageId()) {
-        return RunOnce(AccountOf(command), OnceOf(command), [&] { return (*this)(command); });
+        return RunOnce(AccountOf(command), OnceOf(command), FingerprintOf(command),
+                       [&] { return (*this)(command); });
       }
     }
     return (*this)(command);
@@ -151,7 +153,8 @@ struct Evaluator::Impl {
     if (ActsOnOwnAccount<One>()) return key;
     return ClientMessageId(key.value() + kSpread * ActorOf(command).value_or(Uin()).value());
   }
-  CommandResult RunOnce(Uin owner, ClientMessageId once, const std::function<CommandResult()>& run);
+  CommandResult RunOnce(Uin owner, ClientMessageId once, uint32_t fingerprint,
+                        const std::function<CommandResult()>& run);
 
   CommandResult operator()(const NewUin& command);
   CommandResult operator()(const ClaimName& command);

@@ -12,6 +12,7 @@ std::string EncodeExecuted(const Executed& commands) {
       list[i].setId(commands[i].once.value());
       list[i].setDevice(commands[i].device.value());
       list[i].setChanged(commands[i].changed);
+      list[i].setFingerprint(commands[i].fingerprint);
     }
   });
 }
@@ -20,7 +21,7 @@ std::optional<Executed> DecodeExecuted(std::string_view bytes) {
   return DecodeValue<wire::Executed, Executed>(bytes, [](auto in, Executed* out) -> Status {
     for (const auto command : in.getCommands()) {
       out->push_back({ClientMessageId(command.getId()), DeviceNumber(command.getDevice()),
-                      command.getChanged()});
+                      command.getChanged(), command.getFingerprint()});
     }
     return {};
   });

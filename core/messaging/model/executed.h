@@ -15,6 +15,7 @@ struct ExecutedCommand {
   ClientMessageId once;
   DeviceNumber device;  // what was answered
   bool changed = false;
+  uint32_t fingerprint = 0;  // See fingerprint.h.
   bool operator==(const ExecutedCommand&) const = default;
 };
 // In their order, the oldest first.

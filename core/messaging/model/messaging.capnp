@@ -159,7 +159,7 @@ struct Taken { version @0 :UInt16; as @1 :Stamp; takeover @2 :UInt32; stamp @3 :
 struct TakenNote { takeover @0 :UInt32; stamp @1 :Stamp; as @2 :Stamp; }
 # Commands that a user or group executed under an id of their client, and what was answered; the last ones.
 struct Executed { version @0 :UInt16; commands @1 :List(ExecutedCommand); }
-struct ExecutedCommand { id @0 :UInt64; device @1 :UInt16; changed @2 :Bool; }
+struct ExecutedCommand { id @0 :UInt64; device @1 :UInt16; changed @2 :Bool; fingerprint @3 :UInt32; }
 # What is counted of one user or group, and what its devices acknowledged: the one row that every sync reads.
 struct Counters {
   version @0 :UInt16;
@@ -189,6 +189,7 @@ struct Remembered {
   inboxVersion @5 :UInt64;     # its place in the inbox of the user that remembers it
   recalled @6 :Bool;
   toSender @7 :Bool;           # as in Intent
+  fingerprint @8 :UInt32;      # of the body of the owner's own message; 0 if unknown
 }
 
 struct Message {

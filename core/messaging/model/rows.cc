@@ -203,13 +203,14 @@ std::string EncodeRemembered(const Remembered& remembered) {
     out.setInboxVersion(remembered.inbox_version);
     out.setRecalled(remembered.recalled);
     out.setToSender(remembered.to_sender);
+    out.setFingerprint(remembered.fingerprint);
   });
 }
 
 std::optional<Remembered> DecodeRemembered(std::string_view bytes) {
   return DecodeValue<wire::Remembered, Remembered>(bytes, [](auto in, Remembered* out) -> Status {
     *out = {MessageId(in.getMessage()), in.getAtMs(),     in.getGroupSeq(), Uin(in.getTo()),
-            in.getInboxVersion(),       in.getRecalled(), in.getToSender()};
+            in.getInboxVersion(),       in.getRecalled(), in.getToSender(), in.getFingerprint()};
     return {};
   });
 }
