@@ -215,8 +215,8 @@ inline void Chat::CheckReceived(size_t i, const std::vector<core::SyncMessage>& 
     ASSERT_TRUE(found != expected.end()) << "a message nobody sent here: " << message.body;
     const Sent& sent = *found->second;
     // Of two dead regions each may have accepted it under an id of its own, the second one after a
-    // retry. Or an heir did, while the receiver kept the dead one's (docs/return.md).
-    if (world_.deaths() < 2 && !world_.witness().OutranItsAcceptance(message.id)) {
+    // retry.
+    if (world_.deaths() < 2) {
       EXPECT_EQ(message.id, sent.id);
     }
     EXPECT_EQ(++seen[message.body], 1) << "twice: " << message.body;

@@ -76,16 +76,27 @@ CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
     result.message = first->message;
     return result;
   }
-  const Residence to = view.ResidenceOf(command.to);
-  if (Status bad = CheckReceiver(command, to); !bad.ok()) return Refused(std::move(bad));
-
   const MastershipEpoch epoch = view.ResidenceOf(command.from).at.epoch;
-  result.message = MessageId(NewId());
-  result.changed = true;
+  std::optional<Message> survivor;
+  if (epoch.takeover > 0) {
+    if (!surviving_sends) {
+      surviving_sends.emplace(&view.store(), view.takeovers(), shard(), options.shards);
+    }
+    survivor = surviving_sends->Find(command.from, command.client_message, command.to);
+  }
+  const Residence to = view.ResidenceOf(command.to);
+  if (Status bad = survivor ? Status() : CheckReceiver(command, to); !bad.ok()) {
+    return Refused(std::move(bad));
+  }
+
   Intent intent;
   intent.kind = command.to_group ? IntentKind::kPost : IntentKind::kDeliver;
-  intent.message = {result.message, command.from, command.client_message,
-                    now_ms(),       command.body, epoch};
+  intent.message =
+      survivor ? *survivor : Message{MessageId(NewId()), command.from, command.client_message,
+                                     now_ms(),           {},           epoch};
+  intent.message.body = command.body;
+  result.message = intent.message.id;
+  result.changed = true;
   Remembered sent{result.message, now_ms(), 0, command.to};
   sent.fingerprint = fingerprint;
   // Also for one device alone: it may not be what this was sent from, and others may follow it.
@@ -97,7 +108,7 @@ CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
     }
   }
   Put(key, {epoch, kFirst}, EncodeRemembered(sent));
-  SendTo(command.to, to.at, std::move(intent));
+  if (!survivor) SendTo(command.to, to.at, std::move(intent));
   return result;
 }
 

@@ -21,6 +21,7 @@
 #include "core/messaging/evaluate/evaluator.h"
 #include "core/messaging/failover/conflicts.h"
 #include "core/messaging/failover/missed.h"
+#include "core/messaging/failover/surviving_sends.h"
 #include "core/messaging/model/fingerprint.h"
 #include "core/messaging/model/handles.h"
 #include "core/messaging/model/keys.h"
@@ -87,6 +88,8 @@ struct Evaluator::Impl {
   std::optional<GroupTrim> group_trim;
   // Of the journal: the highest number known or drafted.
   uint64_t last_journal = 0;
+  std::optional<SurvivingSends>
+      surviving_sends;  // Built when a user who lost its home first sends.
 
   Impl(EvaluatorOptions o, const StoreView* store) : options(o), view(o, store) {}
 
