@@ -39,6 +39,13 @@ Status Evaluator::Impl::AddTo(Uin group, Uin user, bool* changed) {
   return {};
 }
 
+// The last member may leave even as the owner, so that nobody can be trapped in a group.
+Status Evaluator::Impl::CheckMayLeave(Uin group, Uin user) {
+  if (view.ResidenceOf(group).owner != user || view.MembersOf(group).size() <= 1) return {};
+  return Status::Refused(
+      "the owner does not leave; transfer the group first, or remove the other members");
+}
+
 void Evaluator::Impl::RemoveFrom(Uin group, Uin user) {
   view.MembersOf(group).Remove(user);
   Delete(MemberKey(shard(), group, user),
@@ -66,8 +73,8 @@ CommandResult Evaluator::Impl::operator()(const LeaveGroup& command) {
   }
   CommandResult result;
   if (!view.MembersOf(command.group).Contains(command.user)) return result;
-  if (view.ResidenceOf(command.group).owner == command.user) {
-    return Refused(Status::Refused("the owner does not leave; transfer the group first"));
+  if (Status bad = CheckMayLeave(command.group, command.user); !bad.ok()) {
+    return Refused(std::move(bad));
   }
   PostEvent(command.group, command.user, {GroupEventKind::kLeft, {}, {}});
   RemoveFrom(command.group, command.user);
@@ -140,6 +147,9 @@ CommandResult Evaluator::Impl::operator()(const AddMember& command) {
     return Refused(std::move(bad));
   }
   if (Status bad = CheckMember(command.user); !bad.ok()) return Refused(std::move(bad));
+  if (Blocks(command.user, command.by) && !view.MembersOf(command.group).Contains(command.user)) {
+    return Refused(Status::Refused("this user blocks the group's owner, who cannot add them"));
+  }
   CommandResult result;
   result.status = AddTo(command.group, command.user, &result.changed);
   if (result.changed) {
@@ -154,8 +164,8 @@ CommandResult Evaluator::Impl::operator()(const RemoveMember& command) {
   }
   CommandResult result;
   if (!view.MembersOf(command.group).Contains(command.user)) return result;
-  if (command.user == command.by) {
-    return Refused(Status::Refused("the owner does not leave; transfer the group first"));
+  if (Status bad = CheckMayLeave(command.group, command.user); !bad.ok()) {
+    return Refused(std::move(bad));
   }
   PostEvent(command.group, command.by, {GroupEventKind::kRemoved, command.user, {}});
   RemoveFrom(command.group, command.user);
@@ -169,6 +179,10 @@ CommandResult Evaluator::Impl::operator()(const TransferGroup& command) {
   }
   if (!view.MembersOf(command.group).Contains(command.to)) {
     return Refused(Status::Refused(fmt::format("user {} is no member", command.to.value())));
+  }
+  if (Blocks(command.to, command.by)) {
+    return Refused(
+        Status::Refused("this user blocks the group's owner, who cannot hand the group to them"));
   }
   AccountInfo group = FindGroup(command.group);
   CommandResult result;

@@ -335,9 +335,7 @@ Status Evaluator::Impl::TakeMember(Uin group, Uin user, bool joins) {
     if (changed) PostEvent(group, user, {GroupEventKind::kJoined, {}, {}});
     return {};
   }
-  if (view.ResidenceOf(group).owner == user) {
-    return Status::Refused("the owner does not leave; transfer the group first");
-  }
+  RETURN_IF_ERROR(CheckMayLeave(group, user));
   PostEvent(group, user, {GroupEventKind::kLeft, {}, {}});
   RemoveFrom(group, user);
   PutNext(LeftAtKey(shard(), group, user), group, EncodeNumber(view.GroupSeqOf(group)));

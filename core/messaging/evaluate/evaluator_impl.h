@@ -325,6 +325,7 @@ struct Evaluator::Impl {
   Status CheckMember(Uin user);
   Status CheckOwner(Uin group, Uin by);
   Status AddTo(Uin group, Uin user, bool* changed);
+  Status CheckMayLeave(Uin group, Uin user);
   void RemoveFrom(Uin group, Uin user);
   AccountInfo FindGroup(Uin group) const;
   // With what people see of it changed.
