@@ -57,7 +57,8 @@ bool Applier::Apply(Instant now, std::string_view payload, uint64_t log_bytes, O
   for (core::PendingIntent& intent : summary.pending) out->pending().push_back(std::move(intent));
   for (const core::HomeChange& change : summary.moved) out->moved().push_back(change);
   if (summary.takeover.has_value()) out->takeovers().push_back(std::move(*summary.takeover));
-  out->applied().push_back({stream_, applied_, log_bytes, summary.work, std::move(summary.report)});
+  out->applied().push_back(
+      {stream_, applied_, log_bytes, summary.work, std::move(summary.report), summary.written_at});
   if (!summary.inboxes.empty() || !summary.sequenced.empty()) {
     out->Tell(News{std::move(summary.inboxes), std::move(summary.sequenced), stream_,
                    summary.written_at});

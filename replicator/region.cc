@@ -15,6 +15,7 @@
 #include "replicator/replayer.h"
 #include "replicator/shard_primary.h"
 #include "replicator/takeover_participant.h"
+#include "replicator/trim/clock_guard.h"
 
 namespace homeport::replicator {
 
@@ -63,6 +64,7 @@ struct Region::Impl {
   Instant last_step{};
   Instant announce_at{};  // the next round, at the earliest
   Trimmer trimmer;
+  ClockGuard clock;
   std::optional<TakeoverParticipant> participant;
   std::optional<Instant> flush_at;  // while none is under way
   bool flushing = false;
@@ -122,7 +124,8 @@ Region::Impl::Impl(RegionOptions o, core::Store* store, std::vector<qq::Grant> g
                    const std::vector<RelayEnd>& relay)
     : options(std::move(o)),
       takeovers(core::LoadTakeovers(*store)),
-      trimmer(TrimmerOptionsOf(options, &takeovers), store) {
+      trimmer(TrimmerOptionsOf(options, &takeovers), store),
+      clock(options.self, options.shards, store) {
   CHECK(options.shards > 0 && grants.size() == options.shards, "one grant per shard", grants.size(),
         options.shards);
   const std::vector<StreamId> streams = StreamsOf(options);
@@ -145,6 +148,7 @@ Region::Impl::Impl(RegionOptions o, core::Store* store, std::vector<qq::Grant> g
     primary.sweep = options.sweep;
     primary.takeovers = &takeovers;
     primary.pending = &pending;
+    primary.clock = &clock.history();
     primary.others = options.replicas;
     shards.push_back(
         std::make_unique<ShardPrimary>(std::move(primary), store, std::move(grants[shard])));
@@ -205,7 +209,10 @@ void Region::Impl::HandOver(Outbox* out) {
     for (auto& shard : shards) shard->Learned(change);
   }
   out->moved().clear();
-  for (AppliedEntry& entry : out->applied()) trimmer.Applied(std::move(entry));
+  for (AppliedEntry& entry : out->applied()) {
+    clock.SeeEntry(last_step, entry.stream.incarnation(), entry.written_at);
+    trimmer.Applied(std::move(entry));
+  }
   out->applied().clear();
   for (const core::Takeover& takeover : out->takeovers()) participant->Heard(takeover, out);
   out->takeovers().clear();
@@ -289,6 +296,8 @@ void Region::Impl::On(Instant now, RelayFetched& event, Outbox* out) {
 }
 
 void Region::Impl::On(Instant now, EndOfTurn& event, Outbox* out) {
+  clock.SeeClock(now, event.wall);
+  if (auto fault = clock.TakeNewFault()) out->Warn("clock_fault", std::move(*fault));
   // First what came from elsewhere, so that its intents are consumed in this very turn.
   ApplyReplayed(now, out);
   if (lacks_relay) {
@@ -564,6 +573,8 @@ RegionStatus Region::Status() const {
   for (const core::AwayRegion& one : impl_->trimmer.away()) {
     status.away.push_back({one.region, one.stream, impl_->trimmer.Lost(one)});
   }
+  status.clock_fault = impl_->clock.fault();
+  status.retention_delay = impl_->clock.DelayOf(impl_->options.messaging.device_gone_after);
   status.takeover = impl_->participant->Status();
   for (const Incarnation region : impl_->options.regions) {
     if (region == impl_->options.self) continue;

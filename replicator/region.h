@@ -225,6 +225,8 @@ struct RegionStatus {
   std::vector<StreamLag> streams;  // all streams: own and followed
   std::vector<AwayStatus> away;
   TakeoverStatus takeover;
+  std::string clock_fault;          // A recent jump of the clock, or a disagreement. Empty if none.
+  core::WallMs retention_delay{0};  // How much later than by the wall clock old rows are deleted.
 };
 struct RegionStats {
   uint64_t commands = 0;

@@ -238,7 +238,7 @@ void ShardPrimary::BecomeReady(Outbox* out) {
 void ShardPrimary::StartEvaluating() {
   acts_by_ = core::ActingBy(*store_, options_.shard);
   const core::EvaluatorOptions options{options_.self, options_.shard, options_.shards,
-                                       options_.messaging};
+                                       options_.messaging, options_.clock};
   evaluator_ = std::make_unique<core::Evaluator>(options, store_);
   evaluator_->UseIds(ids_);
   sweep_.reset();  // a takeover gives it more to look at

@@ -67,7 +67,8 @@ struct ShardPrimaryOptions {
   SweepOptions sweep;
   // All that the region has learned, as its store has them; it outlives the shard.
   const core::Takeovers* takeovers = nullptr;
-  core::PendingPlaces* pending = nullptr;  // the region's, which outlives it
+  core::PendingPlaces* pending = nullptr;     // the region's, which outlives it
+  const core::ClockHistory* clock = nullptr;  // The region's, which outlives the shard.
   // Of the other regions: when one dies, its tail is read from there.
   std::map<Incarnation, RegionReplicas> others;
 };

@@ -1,1 +1,1 @@
-homeport_folder(PLANTED USES core/messaging/entries)
+homeport_folder(PLANTED USES core/messaging/evaluate)

@@ -59,6 +59,7 @@ struct AppliedEntry {
   uint64_t bytes = 0;
   bool work = false;
   std::optional<core::Report> report;
+  core::WallMs written_at{0};
 };
 
 class Trimmer {

@@ -140,7 +140,7 @@ size_t Evaluator::Impl::TrimInbox(Uin user, size_t rows_max) {
   const std::optional<Stamp> held = LeastAcknowledged(counters);
   auto keep = options.messaging.inbox_retention;
   if (!held.has_value()) keep = std::max(keep, options.messaging.device_gone_after);
-  const int64_t before_ms = now_ms() - keep.count();
+  const int64_t before_ms = CutoffMs(keep);
   if (held.has_value() && *held <= counters.floor) return 0;
   // What is drafted and not applied is younger than anything that may go.
   Stamp through = counters.floor;

@@ -256,7 +256,7 @@ size_t Evaluator::Impl::TrimGroup(Uin group, size_t rows_max) {
   if (!group_trim.has_value() || group_trim->group != group) {
     const auto keep =
         std::max(options.messaging.group_retention, options.messaging.device_gone_after);
-    const int64_t before_ms = now_ms() - keep.count();
+    const int64_t before_ms = CutoffMs(keep);
     if (OldPlaces(group, before_ms, 1).empty()) return 0;
     group_trim = {group, before_ms, MemberPrefix(shard(), group)};
   }

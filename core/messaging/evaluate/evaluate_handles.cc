@@ -149,8 +149,8 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
     const bool claimed =
         before->state == HandleState::kReserved || before->state == HandleState::kOwned;
     const Uin may = before->heir != Uin() ? before->heir : before->owner;
-    const bool is_held_back = may != command.owner && now_ms() < before->until_ms &&
-                              !HOMEPORT_PLANTED("holds-nothing-back");
+    const bool is_held_back =
+        may != command.owner && IsHeldBack(*before) && !HOMEPORT_PLANTED("holds-nothing-back");
     // A name that is held back for another one is reserved for who is only asked about it.
     if (claimed && is_own && !is_held_back) {
       result.number = before->claim;
@@ -174,8 +174,9 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
     }
     if (before->state == HandleState::kHeld && is_held_back) {
       return Refused(Status::Taken(
-          may, fmt::format("this name was released and is held back for {} for {} more s",
-                           may.value(), (before->until_ms - now_ms()) / 1000 + 1)));
+          may,
+          fmt::format("this name was released and is held back for {} for {} more s", may.value(),
+                      std::max<int64_t>(0, before->until_ms - now_ms()) / 1000 + 1)));
     }
   }
   BearPartition(partition);
@@ -186,11 +187,18 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
   handle.spelled = command.name;
   handle.since_ms = now_ms();
   // Whoever gives up such a claim leaves the name as it was.
-  if (before.has_value() && before->until_ms > now_ms()) handle.until_ms = before->until_ms;
+  if (before.has_value() && IsHeldBack(*before)) handle.until_ms = before->until_ms;
   PutHandle(partition, *folded, handle);
   result.number = handle.claim;
   result.changed = true;
   return result;
+}
+
+bool Evaluator::Impl::IsHeldBack(const Handle& handle) const {
+  const WallMs period = options.messaging.handles.held_back;
+  const bool is_ever_held =
+      handle.until_ms != 0 && (period > WallMs(0) || handle.until_ms > now_ms());
+  return is_ever_held && handle.until_ms - period.count() > CutoffMs(period);
 }
 
 // An owner that its home has confirmed since its last takeover: that home may have forgotten what
@@ -236,7 +244,7 @@ void Evaluator::Impl::Confirm(Uin partition, const HandleNews& news) {
 void Evaluator::Impl::AskNewcomer(Uin partition, const Handle& before, const HandleNews& news) {
   Handle handle{HandleState::kReserved, news.owner, std::max(news.claim, before.claim + 1),
                 news.spelled, now_ms()};
-  if (before.state == HandleState::kHeld && before.until_ms > now_ms()) {
+  if (before.state == HandleState::kHeld && IsHeldBack(before)) {
     handle.until_ms = before.until_ms;
     handle.heir = before.heir != Uin() ? before.heir : before.owner;
   }
@@ -298,7 +306,7 @@ void Evaluator::Impl::Free(Uin partition, const HandleNews& news) {
   // A release that comes after the answer to a question still counts.
   const bool was_owned = news.released || handle->state == HandleState::kOwned;
   if (was_owned) handle->until_ms = now_ms() + options.messaging.handles.held_back.count();
-  const bool is_held = was_owned || handle->until_ms > now_ms();
+  const bool is_held = was_owned || IsHeldBack(*handle);
   handle->state = is_held ? HandleState::kHeld : HandleState::kFree;
   handle->claim = std::max(handle->claim, news.claim);
   handle->since_ms = now_ms();

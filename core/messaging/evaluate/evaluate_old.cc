@@ -63,10 +63,11 @@ std::vector<std::string> Evaluator::Impl::NextOld(
 // A client message id that comes again after that is a new message. What a dead region had beyond
 // the cut may come again whenever its disks are back, and nothing here tells that all of it has
 // come: after a takeover all is remembered.
-size_t Evaluator::Impl::ForgetOldMessages(int64_t before_ms) {
+size_t Evaluator::Impl::ForgetOldMessages(WallMs keep) {
   if (view.takeovers().count() > 0) return 0;
+  const int64_t before_ms = CutoffMs(keep);
   // The sender's home forgets last: else it would accept anew what a receiver's home still drops.
-  const int64_t own_before_ms = 2 * before_ms - now_ms();
+  const int64_t own_before_ms = CutoffMs(2 * keep);
   size_t removed = 0;
   for (const std::string& key :
        NextOld(Table::kRemembered, &old_remembered_from, [&](std::string_view value) {
@@ -108,8 +109,7 @@ bool Evaluator::Impl::RemoveOld() {
   const MessagingOptions& messaging = options.messaging;
   const auto keep =
       std::max({messaging.device_gone_after, messaging.inbox_retention, messaging.recall_within});
-  const int64_t before_ms = now_ms() - keep.count();
-  const size_t removed = ForgetOldMessages(before_ms) + DropOldParked(before_ms);
+  const size_t removed = ForgetOldMessages(keep) + DropOldParked(CutoffMs(keep));
   // The rows of all regions are looked at, and only those that are served here removed.
   return removed >= kRowsMax / 16;
 }

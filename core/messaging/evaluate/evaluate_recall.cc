@@ -39,7 +39,7 @@ CommandResult Evaluator::Impl::operator()(const RecallMessage& command) {
   CommandResult result;
   result.message = sent->message;
   if (sent->recalled) return result;
-  if (now_ms() - sent->at_ms > options.messaging.recall_within.count()) {
+  if (sent->at_ms < CutoffMs(options.messaging.recall_within)) {
     return Refused(Status::Refused(fmt::format("a message is recalled within {} s of its sending",
                                                options.messaging.recall_within.count() / 1000)));
   }

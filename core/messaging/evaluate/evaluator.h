@@ -19,6 +19,7 @@
 
 #include "core/config/options.h"
 #include "core/messaging/entries/entry.h"
+#include "core/messaging/evaluate/clock_history.h"
 #include "core/messaging/values/commands.h"
 #include "core/status.h"
 #include "core/store/store.h"
@@ -30,6 +31,8 @@ struct EvaluatorOptions {
   ShardId shard;
   uint16_t shards = 8;
   MessagingOptions messaging;
+  // Decides what has expired, and outlives the evaluator. If null, the wall clock is trusted.
+  const ClockHistory* clock = nullptr;
 };
 
 // Numbers for a shard's ids that no other life of its region has: the n-th of shard s is the

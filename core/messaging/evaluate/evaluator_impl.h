@@ -133,6 +133,12 @@ struct Evaluator::Impl {
     return DecodeRemembered(row->value);
   }
   int64_t now_ms() const { return draft->now().count(); }
+  // Returns the time up to which timestamps are certainly `period` old. Everything that expires
+  // must use this instead of now_ms(), so that a clock that jumps deletes nothing.
+  int64_t CutoffMs(WallMs period) const {
+    const WallMs by_wall = draft->now() - period;
+    return (options.clock ? std::min(by_wall, options.clock->Cutoff(period)) : by_wall).count();
+  }
 
   // ---- commands
 
@@ -235,6 +241,7 @@ struct Evaluator::Impl {
   void AnswerAsk(Uin owner, const HandleNews& news);
   void Lose(Uin owner, const HandleNews& news);
   bool IsSure(const Handle& handle);
+  bool IsHeldBack(const Handle& handle) const;
   void AskNewcomer(Uin partition, const Handle& before, const HandleNews& news);
   void Contend(Uin partition, Handle handle, const HandleNews& news);
   void AskOwner(Uin partition, const std::string& name, Handle handle);
@@ -350,7 +357,7 @@ struct Evaluator::Impl {
   // ---- devices and retention
 
   bool IsGone(const DevicePosition& device) const {
-    return now_ms() - device.seen_at_ms > options.messaging.device_gone_after.count();
+    return device.seen_at_ms < CutoffMs(options.messaging.device_gone_after);
   }
   bool ForgetGoneDevice(Uin user, Counters* counters);
   // The least that a device which is not gone has acknowledged; nullopt: there is none.
@@ -367,7 +374,7 @@ struct Evaluator::Impl {
   std::vector<std::string> NextOld(Table table, std::string* from,
                                    const std::function<bool(std::string_view value)>& is_old) const;
   // Answers how many rows it removed.
-  size_t ForgetOldMessages(int64_t before_ms);
+  size_t ForgetOldMessages(WallMs keep);
   size_t DropOldParked(int64_t before_ms);
   bool RemoveOld();  // true: there is likely more
 

@@ -89,6 +89,9 @@ bool GoesAlong(Table table) {
     case Table::kRolePending:
     case Table::kReconciled:
       return true;
+    // It says how far the timestamps in the other tables can be trusted.
+    case Table::kClock:
+      return true;
     // How the region stands that gives the snapshot.
     case Table::kRetention:
     case Table::kActsBy:

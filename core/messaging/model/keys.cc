@@ -203,6 +203,8 @@ std::string_view TableName(Table table) {
       return "unrelayed";
     case Table::kReconciled:
       return "reconciled";
+    case Table::kClock:
+      return "clock";
     case Table::kNeeded:
       return "needed";
   }
@@ -364,6 +366,9 @@ std::string ReportKey(Incarnation role) {
 }
 std::string RetentionKey() {
   return KeyWriter(ShardId(0), Table::kRetention, 0).Take();
+}
+std::string ClockKey() {
+  return KeyWriter(ShardId(0), Table::kClock, 0).Take();
 }
 std::string TakeoversKey() {
   return KeyWriter(ShardId(0), Table::kTakeovers, 0).Take();

@@ -46,6 +46,7 @@
 //   45 unrelayed     stream                          the relay log lacks its entries up to here
 //   46 reconciled    stream                          how far its heir has read it beyond the cut
 //   47 needed        stream                          the shard serves once that is applied so far
+//   48 clock         -                               the region's ClockHistory; in shard 0
 //
 // Design sections 4 to 6, docs/formats.md.
 #pragma once
@@ -101,6 +102,7 @@ enum class Table : uint8_t {
   kUnrelayed = 45,
   kReconciled = 46,
   kNeeded = 47,
+  kClock = 48,
 };
 inline constexpr std::array kReplicatedTables = {
     Table::kAccount,  Table::kName,         Table::kMember,       Table::kGroupMessage,
@@ -151,6 +153,7 @@ std::string ConsumedKey(Incarnation role, StreamId source, ShardId target);
 std::string IdsThroughKey(StreamId stream);
 std::string ReportKey(Incarnation role);
 std::string RetentionKey();
+std::string ClockKey();
 std::string TakeoversKey();
 std::string ActsByKey(ShardId shard);
 std::string FreezeKey();

@@ -338,6 +338,9 @@ struct Retention {
   uptimeMs @1 :UInt64;
   streams @2 :List(RetentionStream);     # by shard
 }
+# The offsets of recent timestamps from the daemon's running time. See clock_history.h.
+struct ClockHistory { version @0 :UInt16; runningMs @1 :Int64; spans @2 :List(ClockSpan); }
+struct ClockSpan { untilMs @0 :Int64; offsetMs @1 :Int64; }
 struct RetentionStream { bytes @0 :UInt64; points @1 :List(RetentionPoint); }
 struct RetentionPoint { seq @0 :UInt64; uptimeMs @1 :UInt64; bytes @2 :UInt64; }
 
