@@ -241,3 +241,11 @@ function(homeport_test name)
       PROPERTIES ${properties} LABELS slow COST 20)
   endif()
 endfunction()
+
+# Call this for a library that includes Boost.Asio. Its handlers run behind memory fences, which
+# ThreadSanitizer ignores and g++ therefore warns of. The queue of handlers also has a mutex.
+function(homeport_uses_asio target)
+  if(HOMEPORT_SANITIZE STREQUAL thread AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    target_compile_options(${target} PRIVATE -Wno-tsan)
+  endif()
+endfunction()
