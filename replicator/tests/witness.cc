@@ -17,14 +17,6 @@ namespace homeport::replicator {
 using core::StreamId;
 using core::Uin;
 
-namespace {
-
-bool IsGivenBy(StreamId stream, core::MessageId id) {
-  return core::BirthIncarnation(Uin(id.value())) == stream.incarnation();
-}
-
-}  // namespace
-
 // ---- ids
 
 void Witness::SeeAnswer(const core::Command& command, const core::CommandResult& result) {
@@ -69,7 +61,6 @@ void Witness::SeeIntent(const core::PendingIntent& pending) {
       intent->intent.kind == core::IntentKind::kPost) {
     sent_in_.try_emplace(message.id, pending.source, pending.seq);
     SeeMessageId(message);
-    if (IsGivenBy(pending.source, message.id)) passed_on_.insert(message.id);
   }
   if (intent->intent.kind != core::IntentKind::kDeliver) return;
   const Place place{pending.source, {pending.seq, pending.index}};
@@ -130,19 +121,11 @@ void Witness::SeePut(StreamId stream, core::wire::Put::Reader put) {
   if (table == core::Table::kJournal) return;      // nobody's; of a dead region its heir copies it
   if (table == core::Table::kRegionState) return;  // nobody's, either
   const std::string_view value(put.getValue().asChars().begin(), put.getValue().size());
-  if (table == core::Table::kRemembered) SeeRemembered(stream, key, value);
   if (table == core::Table::kAccount) {
     const auto account = core::DecodeAccount(value);
     if (account.has_value() && !account->adopted) return;
   }
   SeeWrite(stream, core::OwnerOfKey(key), core::ReadStamp(put.getStamp()).epoch);
-}
-
-void Witness::SeeRemembered(StreamId stream, std::string_view key, std::string_view value) {
-  const auto remembered = core::DecodeRemembered(value);
-  if (!remembered.has_value() || !IsGivenBy(stream, remembered->message)) return;
-  const bool is_senders = core::SenderOfRememberedKey(key) == Uin();
-  (is_senders ? accepted_ : passed_on_).insert(remembered->message);
 }
 
 void Witness::SeeWrite(StreamId stream, Uin uin, core::MastershipEpoch epoch) {

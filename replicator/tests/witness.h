@@ -34,11 +34,6 @@ class Witness {
 
   // Whether a dead region alone has the entry in which this message was sent.
   bool IsInTail(core::MessageId message) const;
-  // Whether others have what followed from this message in the region that accepted it, and not
-  // the entry that accepted it: each stream has a cut of its own.
-  bool OutranItsAcceptance(core::MessageId message) const {
-    return passed_on_.contains(message) && !accepted_.contains(message);
-  }
 
  private:
   // Where a message was addressed to its receiver.
@@ -51,7 +46,6 @@ class Witness {
   };
 
   void SeePut(core::StreamId stream, core::wire::Put::Reader put);
-  void SeeRemembered(core::StreamId stream, std::string_view key, std::string_view value);
   void SeeWrite(core::StreamId stream, core::Uin uin, core::MastershipEpoch epoch);
   void SeeMessageId(const core::Message& message);
   void SeeBlock(core::Uin first, uint64_t count, uint64_t step);
@@ -70,8 +64,6 @@ class Witness {
   std::map<std::pair<core::MessageId, core::Uin>, std::map<core::MastershipEpoch, Place>> sent_on_;
   std::map<uint64_t, Holder> ids_;
   // By the streams of the region that gave the id.
-  std::set<core::MessageId> accepted_;
-  std::set<core::MessageId> passed_on_;
 };
 
 }  // namespace homeport::replicator

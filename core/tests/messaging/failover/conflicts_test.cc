@@ -41,8 +41,10 @@ std::vector<ListedConflict> List(const StoreView& store, size_t* pages) {
 TEST(ConflictsTest, SurviveTheirEncodings) {
   const Conflict old{1, 1000, true, std::string("\0v", 2), kThen};
   EXPECT_EQ(DecodeConflict(EncodeConflict(old)), old);
-  const Taken taken{4, kThen, kSince};
-  EXPECT_EQ(DecodeTaken(EncodeTaken(taken)), taken);
+  const Taken taken{{4, kThen, kSince}, {{2, kSince, {}}}};
+  const Taken decoded = DecodeTaken(EncodeTaken(taken)).value_or(Taken());
+  EXPECT_EQ(decoded.last, taken.last);
+  EXPECT_EQ(decoded.others, taken.others);
   for (const std::optional<Row>& now : {std::optional<Row>(), {{kSince, false, "now"}}}) {
     const std::string bytes = EncodeListedConflict({Uin(5), "row", old, now});
     const auto listed = DecodeListedConflict(bytes);
