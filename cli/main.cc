@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <signal.h>
 
+#include <cstdlib>
 #include <exception>
 #include <map>
 
@@ -32,7 +33,11 @@ void AddGlobals(CommandLine& line) {
       ->type_name("FORMAT");
   app.add_option("--timeout", globals.timeout_s, "The time limit for one call, including retries")
       ->type_name("SECONDS")
-      ->check(flags::PositiveNumber());
+      ->check(flags::PositiveNumber())
+      ->check([](const std::string& text) {  // A longer time would overflow the clock's range.
+        const bool fits = std::strtod(text.c_str(), nullptr) <= 1e9;
+        return std::string(fits ? "" : "expected at most 1000000000 seconds");
+      });
   app.add_flag("--verbose", globals.verbose,
                "Report redirects and what the command is waiting for");
   app.footer(

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "core/input.h"
+
 namespace homeport::cli {
 namespace {
 
@@ -16,6 +18,12 @@ size_t Width(std::string_view text) {
   return static_cast<size_t>(std::count_if(text.begin(), text.end(), [](char c) {
     return (static_cast<unsigned char>(c) & 0xc0) != 0x80;
   }));
+}
+
+void WriteLine(std::string_view text, std::FILE* to) {
+  std::fwrite(text.data(), 1, text.size(), to);
+  std::fputc('\n', to);
+  std::fflush(to);
 }
 
 // What a person can do about it, where the sentence of the status does not say it.
@@ -57,20 +65,32 @@ std::string_view WhatToTry(const core::Status& why) {
 }  // namespace
 
 void PrintJson(const Json& json) {
-  const std::string line = core::ToText(json) + '\n';
-  std::fwrite(line.data(), 1, line.size(), stdout);
-  std::fflush(stdout);
+  // JSON allows DEL and U+0080 to U+009F in strings as they are, but terminals obey them.
+  const std::string text = core::ToText(json);
+  std::string line;
+  for (size_t at = 0; at < text.size(); ++at) {
+    const bool is_c1 = text[at] == '\xc2' && static_cast<unsigned char>(text[at + 1]) < 0xa0;
+    if (is_c1) ++at;
+    if (is_c1 || text[at] == '\x7f') {
+      line += fmt::format("\\u{:04x}", static_cast<unsigned char>(text[at]));
+    } else {
+      line += text[at];
+    }
+  }
+  WriteLine(line, stdout);
 }
 
 void PrintLine(std::string_view text) {
-  std::fwrite(text.data(), 1, text.size(), stdout);
-  std::fputc('\n', stdout);
-  std::fflush(stdout);
+  WriteLine(core::EscapeControls(text, "\n\t"), stdout);
+}
+
+void PrintData(std::string_view bytes) {
+  if (::isatty(STDOUT_FILENO) == 1) return PrintLine(bytes);
+  WriteLine(bytes, stdout);
 }
 
 void Say(std::string_view text) {
-  std::fwrite(text.data(), 1, text.size(), stderr);
-  std::fputc('\n', stderr);
+  WriteLine(core::EscapeControls(text, "\n\t"), stderr);
 }
 
 std::string Table::Format() const {
@@ -96,23 +116,7 @@ void Table::Print() const {
 }
 
 std::string Printable(std::string_view bytes) {
-  const bool utf8 = IsUtf8(bytes);
-  std::string text;
-  // U+0080 to U+009F: terminals obey them as they do an escape and a letter.
-  const auto begins_c1 = [&](size_t at) {
-    return bytes[at] == '\xc2' && static_cast<unsigned char>(bytes[at + 1]) < 0xa0;
-  };
-  for (size_t at = 0; at < bytes.size(); ++at) {
-    const auto byte = static_cast<unsigned char>(bytes[at]);
-    const bool is_unfit = byte >= 0x80 ? !utf8 || begins_c1(at) || (at > 0 && begins_c1(at - 1))
-                                       : byte < 0x20 || byte == 0x7f;
-    if (is_unfit) {
-      text += fmt::format("\\x{:02x}", byte);
-    } else {
-      text += bytes[at];
-    }
-  }
-  return text;
+  return core::EscapeControls(bytes);
 }
 
 std::string FormatCount(uint64_t n) {

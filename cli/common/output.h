@@ -21,7 +21,10 @@ enum class Format { kTable, kJson };
 // One line and LF. Bytes that are not UTF-8 become U+FFFD; who must keep them uses PutBytes.
 void PrintJson(const Json& json);
 void PrintLine(std::string_view text);  // data, on stdout
-void Say(std::string_view text);        // talk, on stderr
+// Prints a user's bytes and a newline: unchanged into a file or a pipe, and escaped on a terminal.
+// All other functions here always escape control characters.
+void PrintData(std::string_view bytes);
+void Say(std::string_view text);  // talk, on stderr
 
 // Columns as wide as their widest cell, two blanks between them.
 class Table {

@@ -43,7 +43,7 @@ Result<MakeClusterOptions> MakeOptions(const Globals& globals, const Options& op
 void AddMakeOptions(flags::App* command, const std::shared_ptr<Options>& options) {
   command
       ->add_option("--regions", options->regions,
-                   "A new cluster's region names: up to 16, separated by commas")
+                   "A new cluster's region names: up to 32, separated by commas")
       ->type_name("NAMES")
       ->capture_default_str();
   command

@@ -56,6 +56,9 @@ class StdinLines {
         const bool cuts = end < read_.size() && !has_lf;
         Line line{read_.substr(0, cuts ? CharacterAt(end) : end), std::exchange(was_cut_, cuts)};
         read_.erase(0, line.text.size() + (has_lf ? 1 : 0));
+        // As from a file that was saved on Windows.
+        if (has_lf && line.text.ends_with('\r')) line.text.pop_back();
+        if (!line.is_rest && line.text.starts_with("\xef\xbb\xbf")) line.text.erase(0, 3);
         return line;
       }
       if (ended_ || !Read()) return std::nullopt;

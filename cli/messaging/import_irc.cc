@@ -11,6 +11,7 @@
 #include "cli/messaging/irc.h"
 #include "core/config/config.h"
 #include "core/config/name_rules.h"
+#include "core/input.h"
 #include "core/io/files.h"
 
 namespace homeport::cli {
@@ -158,10 +159,36 @@ Result<std::set<std::string, std::less<>>> MemberNames(router::Client& client, U
   return names;
 }
 
+// Refuses a log that the import could not finish, before it has any effect.
+Status CheckLog(const std::string& file, std::string_view log) {
+  bool is_recognised = false;
+  for (const core::TextLine& line : core::LinesOf(log)) {
+    const IrcLine parsed = ParseIrcLine(line.text);
+    if (parsed.kind == IrcLine::Kind::kOther) continue;
+    is_recognised = true;
+    Status fits = core::CheckName(parsed.nick);
+    if (fits.ok() && parsed.text.size() > core::kBodyBytesMax) {
+      fits = Status::TooLarge(core::kBodyBytesMax,
+                              fmt::format("a message has at most {} bytes, this one has {}",
+                                          core::kBodyBytesMax, parsed.text.size()));
+    }
+    if (!fits.ok()) {
+      return Status(fits.code(), fmt::format("{}:{}: {}", file, line.number, fits.message()));
+    }
+  }
+  if (is_recognised) return {};
+  return Status::BadRequest(
+      fmt::format("{} has no message, join, part or rename in a known format; expected a log of "
+                  "irssi, WeeChat or ZNC, or lines like \"[09:19] <nick> text\"",
+                  file));
+}
+
 Result<std::vector<std::string>> ReadLogs(const std::vector<std::string>& files) {
+  constexpr uint64_t kLogBytesMax = 1 << 30;
   std::vector<std::string> logs;
   for (const std::string& file : files) {
-    ASSIGN_OR_RETURN(logs.emplace_back(), core::ReadFile(file));
+    ASSIGN_OR_RETURN(logs.emplace_back(), core::ReadTextFile(file, kLogBytesMax));
+    RETURN_IF_ERROR(CheckLog(file, logs.back()));
   }
   return logs;
 }
@@ -223,8 +250,8 @@ Result<std::vector<std::string>> RegionsThatLive(router::Client& client,
   return failed;
 }
 
-Result<Imported> Import(const Globals& globals, const Options& options, uint64_t run) {
-  ASSIGN_OR_RETURN(const auto logs, ReadLogs(options.files));
+Result<Imported> Import(const Globals& globals, const Options& options,
+                        const std::vector<std::string>& logs, uint64_t run) {
   ASSIGN_OR_RETURN(const auto connection, ConnectCluster(globals, kCallTimeout));
   router::Client& client = *connection.client;
   std::vector<std::string> homes = SplitCommas(options.homes);
@@ -252,14 +279,21 @@ Result<Imported> Import(const Globals& globals, const Options& options, uint64_t
 }
 
 int ImportIrc(const Globals& globals, const Options& options) {
+  const auto logs = ReadLogs(options.files);
+  if (!logs.ok()) {
+    return PrintError("import irc", logs.status(), "correct the file; nothing was imported");
+  }
   const uint64_t run =
       options.run != 0 ? options.run : core::RandomBits() >> 1 | 1;  // room to count up
   const std::string again = fmt::format(
       "the same command with --run {} goes on where this one breaks off, and sends nothing twice",
       run);
   Say(again);
-  const auto imported = Import(globals, options, run);
-  if (!imported.ok()) return PrintError("import irc", imported.status(), again);
+  const auto imported = Import(globals, options, *logs, run);
+  if (!imported.ok()) {
+    const bool may_resume = core::IsNotNow(imported.status().code());
+    return PrintError("import irc", imported.status(), may_resume ? again : "");
+  }
   Print(*imported, globals.format);
   if (imported->unnamed > 0) {
     Say(

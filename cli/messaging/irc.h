@@ -8,6 +8,8 @@
 //   === a is now known as b                b is the same user as a. When b is another user's
 //                                          nick, that user goes on in a's place
 //   anything else                          skipped
+// The logs of irssi, WeeChat and ZNC say the same in other words. A time may have seconds and a
+// date, and a channel mode before a nick is dropped.
 // A nick seen for the first time, in whatever line, is a user named like it.
 #pragma once
 

@@ -119,7 +119,7 @@ int Get(const Globals& globals, const Options& options) {
     json["version"] = core::FormatPlace(read->version);
     PrintJson(json);
   } else {
-    PrintLine(read->record->value);
+    PrintData(read->record->value);
   }
   return kExitOk;
 }

@@ -4,8 +4,8 @@
 
 #include <charconv>
 #include <filesystem>
-#include <sstream>
 
+#include "core/input.h"
 #include "core/io/files.h"
 
 namespace homeport::cli {
@@ -21,16 +21,17 @@ Result<std::string> FindDrainedList(const Globals& globals, const std::string& r
 }
 
 Result<std::set<Uin>> ReadDrainedList(const std::string& path) {
-  ASSIGN_OR_RETURN(const std::string text, core::ReadFile(path));
+  ASSIGN_OR_RETURN(const std::string text, core::ReadTextFile(path, kListBytesMax));
   std::set<Uin> who;
-  std::istringstream lines(text);
-  for (std::string line; std::getline(lines, line);) {
+  for (const core::TextLine& numbered : core::LinesOf(text)) {
+    const std::string_view line = core::Trimmed(numbered.text);
     uint64_t uin = 0;
     const char* end = line.data() + line.size();
     const auto read = std::from_chars(line.data(), end, uin);
     if (read.ec != std::errc() || read.ptr != end) {
-      return Status::BadRequest(fmt::format("{} is no list of a drained region: {} is no uin", path,
-                                            Printable(line.substr(0, 40))));
+      return Status::BadRequest(
+          fmt::format("{} is no list of a drained region: {} is no uin (line {})", path,
+                      Printable(line.substr(0, 40)), numbered.number));
     }
     who.insert(Uin(uin));
   }

@@ -14,6 +14,9 @@
 
 namespace homeport::cli {
 
+// The size limit of a file that lists users.
+inline constexpr uint64_t kListBytesMax = 1 << 30;
+
 // `named`, or without it drained-REGION.txt beside the configuration file.
 Result<std::string> FindDrainedList(const Globals& globals, const std::string& region,
                                     const std::string& named);

@@ -2,13 +2,14 @@
 #include <fmt/format.h>
 
 #include <set>
-#include <sstream>
 
 #include "cli/common/accounts.h"
 #include "cli/common/region_orders.h"
 #include "cli/common/verbs.h"
 #include "cli/common/who_moves.h"
+#include "cli/migrate/drained_list.h"
 #include "cli/migrate/moving.h"
+#include "core/input.h"
 #include "core/io/files.h"
 
 namespace homeport::cli {
@@ -47,15 +48,34 @@ Result<Chosen> OfRegion(router::Client& client, const Options& options) {
   return chosen;
 }
 
+// A name may begin or end with a space or a quote, so the line is first tried as it stands.
+Result<AccountView> FindListed(router::Client& client, std::string_view line) {
+  std::string_view name = core::Trimmed(line);
+  name = name.substr(0, name.find_last_not_of(",;") + 1);  // A spreadsheet's empty columns.
+  if (name.size() > 2 && name.starts_with('"') && name.ends_with('"')) {
+    name = name.substr(1, name.size() - 2);
+  }
+  if (name != line && core::CheckName(line).ok()) {
+    ASSIGN_OR_RETURN(const auto exact, client.Find(AccountKind::kUser, std::string(line)));
+    if (exact) return *exact;
+  }
+  RETURN_IF_ERROR(core::CheckName(name));
+  return FindAccount(client, AccountKind::kUser, std::string(name));
+}
+
 Result<Chosen> OfList(router::Client& client, const Options& options) {
-  ASSIGN_OR_RETURN(const std::string text, core::ReadFile(options.file));
+  ASSIGN_OR_RETURN(const std::string text, core::ReadTextFile(options.file, kListBytesMax));
   Chosen chosen;
-  std::set<std::string> seen;
+  std::set<Uin> seen;
   std::set<std::string> homes;
-  std::istringstream lines(text);
-  for (std::string name; std::getline(lines, name);) {
-    if (name.empty() || !seen.insert(name).second) continue;
-    ASSIGN_OR_RETURN(const AccountView user, FindAccount(client, AccountKind::kUser, name));
+  for (const core::TextLine& line : core::LinesOf(text)) {
+    const Result<AccountView> found = FindListed(client, line.text);
+    if (!found.ok()) {
+      return Status(found.status().code(),
+                    fmt::format("{}:{}: {}", options.file, line.number, found.status().message()));
+    }
+    const AccountView& user = *found;
+    if (!seen.insert(user.uin).second) continue;
     chosen.who.push_back(user.uin);
     if (user.home_region != options.to) homes.insert(user.home_region);
   }

@@ -6,11 +6,13 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <filesystem>
 #include <limits>
 #include <map>
 #include <utility>
 
+#include "core/config/addresses.h"
 #include "core/config/names_config.h"
 #include "core/config/table_reader.h"
 
@@ -43,7 +45,7 @@ bool IsClusterName(std::string_view text) {
 }
 bool IsSecret(std::string_view text) {
   return text.size() == kSecretDigits &&
-         text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+         text.find_first_not_of("0123456789abcdefABCDEF") == std::string_view::npos;
 }
 bool IsPath(std::string_view text) {
   return !text.empty() && text.find('\0') == std::string_view::npos;
@@ -371,7 +373,8 @@ Result<ClusterConfig> ReadCluster(const toml::table& table, const std::string& f
   config.cluster = reader.Text("cluster", "a name of [a-z0-9-]{1,64}", IsClusterName);
   config.shards = static_cast<uint16_t>(
       reader.Integer("shards", 1, kShardsMax, fmt::format("an integer from 1 to {}", kShardsMax)));
-  config.secret = reader.Text("secret", "64 hex digits", IsSecret);
+  config.secret = reader.Secret("secret", "64 hex digits", IsSecret);
+  for (char& digit : config.secret) digit = static_cast<char>(std::tolower(digit));
   config.data = reader.Text("data", "a directory", IsPath);
   if (reader.Has("replica_log_bytes_max")) {
     config.replica_log_bytes_max = static_cast<uint64_t>(
@@ -419,8 +422,13 @@ Result<ClusterConfig> ReadCluster(const toml::table& table, const std::string& f
     config.*key.value = static_cast<uint32_t>(reader.Integer(
         key.key, key.min, key.max, fmt::format("a number from {} to {}", key.min, key.max)));
   }
-  if (reader.Has("api_origins")) {
-    config.api_origins = reader.Text("api_origins", "origins, with commas between", IsOrigins);
+  constexpr std::string_view kOriginsExpected = "origins, with commas between";
+  const auto origins =
+      NormalizeOrigins(reader.OptionalText("api_origins", kOriginsExpected, IsOrigins));
+  if (origins.ok()) {
+    config.api_origins = *origins;
+  } else {
+    reader.Fail("api_origins", kOriginsExpected, origins.status().message());
   }
   const toml::table* coordination =
       reader.Has("coordination") ? reader.Table("coordination", "a table [coordination]") : nullptr;

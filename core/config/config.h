@@ -121,6 +121,7 @@ struct ClusterConfig {
   std::string SeenFrom(std::string_view from, const std::string& endpoint) const;
 };
 
+inline constexpr uint64_t kConfigBytesMax = 16 << 20;
 inline constexpr size_t kSecretDigits = 64;
 inline constexpr uint16_t kShardsMax = 1024;
 inline constexpr size_t kRegionsMax = 32;  // the dead included

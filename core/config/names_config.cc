@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/config/config.h"
 #include "core/config/table_reader.h"
 #include "core/config/unicode_names.h"
 
@@ -12,7 +13,7 @@ namespace {
 
 constexpr int64_t kHeldBackDaysMax = 3660;
 constexpr int64_t kClaimLeaseSecondsMax = 24 * 3600;
-constexpr int64_t kBornInMax = 16;
+constexpr int64_t kBornInMax = kRegionsMax;
 
 bool IsMarks(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c < 0x7f; });

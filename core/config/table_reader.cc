@@ -4,8 +4,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
+
+#include "core/config/addresses.h"
+#include "core/input.h"
 
 namespace homeport::core {
 namespace {
@@ -29,6 +31,48 @@ std::string_view KindOf(const toml::node& node) {
   }
 }
 
+// toml++ recurses once for each part of a dotted key, and has no limit of its own for them.
+constexpr size_t kKeyPartsMax = 16;
+
+// Returns the position after the string that begins at `at`.
+size_t EndOfString(std::string_view text, size_t at) {
+  const char quote = text[at];
+  const bool is_long = text.substr(at, 3) == std::string(3, quote);
+  const std::string end(is_long ? 3 : 1, quote);
+  for (at += end.size(); at < text.size() && (is_long || text[at] != '\n'); ++at) {
+    if (quote == '"' && text[at] == '\\') {
+      ++at;
+    } else if (text.substr(at).starts_with(end)) {
+      // One or two more quotes may belong to a multi-line string.
+      return is_long ? std::min(text.find_first_not_of(quote, at), text.size()) : at + 1;
+    }
+  }
+  return at;
+}
+
+Status CheckKeyParts(std::string_view text, const std::string& file) {
+  size_t parts = 1;
+  for (size_t at = 0; at < text.size();) {
+    const char c = text[at];
+    if (c == '.' && ++parts > kKeyPartsMax) {
+      return Status::BadRequest(fmt::format("{}:{}: a key has more than {} dotted parts", file,
+                                            1 + std::count(text.begin(), text.begin() + at, '\n'),
+                                            kKeyPartsMax));
+    }
+    if (c == '\n' || c == '=' || c == ',') parts = 1;
+    at = c == '#' ? text.find('\n', at) : c == '"' || c == '\'' ? EndOfString(text, at) : at + 1;
+  }
+  return {};
+}
+
+// A value or key from the file, made fit for an error message.
+std::string Shown(std::string_view text) {
+  constexpr size_t kShownBytesMax = 200;
+  std::string shown = WithoutSecrets(text);
+  if (shown.size() > kShownBytesMax) shown = shown.substr(0, kShownBytesMax) + "...";
+  return EscapeControls(shown);
+}
+
 }  // namespace
 
 TableReader::TableReader(const toml::table& table, std::string file, std::string path)
@@ -42,6 +86,25 @@ std::string TableReader::Text(std::string_view key, std::string_view expected,
   if (text == nullptr) return Fail(key, expected, KindOf(*node)), std::string();
   if (!good(text->get())) return Fail(key, expected, fmt::format("\"{}\"", text->get())), "";
   return text->get();
+}
+
+std::string TableReader::OptionalText(std::string_view key, std::string_view expected,
+                                      bool (*good)(std::string_view)) {
+  return Has(key) ? Text(key, expected, good) : std::string();
+}
+
+std::string TableReader::Secret(std::string_view key, std::string_view expected,
+                                bool (*good)(std::string_view)) {
+  const auto* text = table_.get_as<std::string>(key);
+  if (text != nullptr && !good(text->get())) {
+    Fail(key, expected, fmt::format("another string, of {} characters", text->get().size()));
+  }
+  return Text(key, expected, good);
+}
+
+bool TableReader::Has(std::string_view key) {
+  valid_.emplace(key);
+  return table_.contains(key);
 }
 
 int64_t TableReader::Integer(std::string_view key, int64_t min, int64_t max,
@@ -110,33 +173,45 @@ std::string TableReader::Path(std::string_view key) const {
 void TableReader::Fail(std::string_view key, std::string_view expected, std::string_view found) {
   if (!status_.ok()) return;
   status_ = Status::BadRequest(
-      fmt::format("{}: key {}: expected {}, found {}", file_, Path(key), expected, found));
+      fmt::format("{}: key {}: expected {}, found {}", file_, Path(key), expected, Shown(found)));
 }
 
 Status TableReader::Finish() {
   for (const auto& [key, node] : table_) {
-    if (status_.ok() && !taken_.contains(key.str())) {
-      std::vector<std::string> names(taken_.begin(), taken_.end());
-      status_ = Status::BadRequest(fmt::format("{}: key {}: unknown; the keys here are {}", file_,
-                                               Path(key.str()), fmt::join(names, ", ")));
-    }
+    if (!status_.ok() || valid_.contains(key.str())) continue;
+    const std::vector<std::string> names(valid_.begin(), valid_.end());
+    const std::optional<std::string> nearest = NearestOf(key.str(), names);
+    status_ = Status::BadRequest(
+        fmt::format("{}: key {}: unknown; {} (line {})", file_, Shown(Path(key.str())),
+                    nearest ? fmt::format("did you mean {}?", *nearest)
+                            : fmt::format("the keys here are {}", fmt::join(names, ", ")),
+                    node.source().begin.line));
   }
   return status_;
 }
 
 const toml::node* TableReader::Take(std::string_view key, std::string_view expected) {
-  taken_.emplace(key);
+  valid_.emplace(key);
   const toml::node* node = table_.get(key);
-  if (node == nullptr) Fail(key, expected, "nothing");
+  if (node == nullptr) {
+    std::string found = "nothing";
+    for (const auto& [other, value] : table_) {
+      if (valid_.contains(other.str()) || !NearestOf(other.str(), {std::string(key)})) continue;
+      found = fmt::format("the unknown key {}; did you mean {}?", other.str(), key);
+    }
+    Fail(key, expected, found);
+  }
   return status_.ok() ? node : nullptr;
 }
 
 Result<toml::table> ParseToml(const std::string& text, const std::string& file) {
+  ASSIGN_OR_RETURN(const std::string decoded, DecodeText(text, file));
+  RETURN_IF_ERROR(CheckKeyParts(decoded, file));
   try {
-    return toml::parse(text);
+    return toml::parse(decoded);
   } catch (const toml::parse_error& error) {
     return Status::BadRequest(fmt::format("{}:{}:{}: not TOML: {}", file, error.source().begin.line,
-                                          error.source().begin.column, error.description()));
+                                          error.source().begin.column, Shown(error.description())));
   }
 }
 
@@ -156,19 +231,8 @@ std::string Quoted(std::string_view text) {
 }
 
 bool IsHostPort(std::string_view text) {
-  const size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos || colon == 0) return false;
-  const std::string_view host = text.substr(0, colon);
-  if (!std::all_of(host.begin(), host.end(), [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-               c == '-' || c == '.' || c == '_' || c == '*';
-      })) {
-    return false;
-  }
-  uint16_t port = 0;
-  const char* end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data() + colon + 1, end, port);
-  return parsed.ec == std::errc() && parsed.ptr == end && port > 0;
+  const std::optional<HostAndPort> where = SplitHostPort(text);
+  return where && where->port > 0;
 }
 
 }  // namespace homeport::core

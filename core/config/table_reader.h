@@ -22,6 +22,12 @@ class TableReader {
   TableReader(const toml::table& table, std::string file, std::string path);
 
   std::string Text(std::string_view key, std::string_view expected, bool (*good)(std::string_view));
+  // As Text, but returns an empty string if the key is absent.
+  std::string OptionalText(std::string_view key, std::string_view expected,
+                           bool (*good)(std::string_view));
+  // As Text, but an error never shows the value.
+  std::string Secret(std::string_view key, std::string_view expected,
+                     bool (*good)(std::string_view));
   int64_t Integer(std::string_view key, int64_t min, int64_t max, std::string_view expected);
   // The strings of an array: between min and max of them.
   std::vector<std::string> Texts(std::string_view key, size_t min, size_t max,
@@ -32,7 +38,8 @@ class TableReader {
   std::vector<const toml::table*> Tables(std::string_view key, size_t min, size_t max,
                                          std::string_view expected);
 
-  bool Has(std::string_view key) const { return table_.contains(key); }
+  // Returns whether the table has this optional key, and notes that the key is valid here.
+  bool Has(std::string_view key);
   void set_path(std::string path) { path_ = std::move(path); }
   std::string Path(std::string_view key) const;
   void Fail(std::string_view key, std::string_view expected, std::string_view found);
@@ -47,7 +54,7 @@ class TableReader {
   const toml::table& table_;
   const std::string file_;
   std::string path_;
-  std::set<std::string, std::less<>> taken_;
+  std::set<std::string, std::less<>> valid_;  // The keys that the caller has asked for.
   Status status_;
 };
 
@@ -56,7 +63,7 @@ Result<toml::table> ParseToml(const std::string& text, const std::string& file);
 // A TOML basic string.
 std::string Quoted(std::string_view text);
 
-// host:port with port 1 .. 65535.
+// HOST:PORT or [IPv6]:PORT, with port 1 .. 65535.
 bool IsHostPort(std::string_view text);
 
 }  // namespace homeport::core

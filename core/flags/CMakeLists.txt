@@ -1,1 +1,1 @@
-homeport_folder(COLD LINK CLI11::CLI11)
+homeport_folder(COLD USES core LINK CLI11::CLI11)

@@ -1,9 +1,48 @@
 #include "core/flags/flags.h"
 
 #include <CLI/CLI.hpp>
+#include <iostream>
+#include <sstream>
 #include <utility>
 
+#include "core/input.h"
+
 namespace homeport::flags {
+namespace {
+
+// An option group is a subcommand without a name.
+void CollectFlags(const CLI::App& app, std::vector<std::string>* names) {
+  for (const CLI::Option* option : app.get_options()) {
+    for (const std::string& name : option->get_lnames()) names->push_back(name);
+  }
+  for (const CLI::App* part : app.get_subcommands(nullptr)) {
+    if (part->get_name().empty()) CollectFlags(*part, names);
+  }
+}
+
+// Returns a line about the first word that looks like a misspelled command or flag, if there is one.
+std::string SuggestionFor(const CLI::App& root) {
+  std::vector<std::string> flags;
+  const CLI::App* command = &root;
+  for (;; command = command->get_subcommands().front()) {
+    CollectFlags(*command, &flags);
+    if (command->get_subcommands().empty()) break;
+  }
+  std::vector<std::string> commands;
+  for (const CLI::App* part : command->get_subcommands(nullptr)) {
+    if (!part->get_name().empty()) commands.push_back(part->get_name());
+  }
+  for (const std::string& argument : root.remaining(/*recurse=*/true)) {
+    const size_t dashes = std::min(argument.find_first_not_of('-'), argument.size());
+    const std::string word = argument.substr(0, argument.find('='));
+    const auto nearest = core::NearestOf(word.substr(dashes), dashes > 0 ? flags : commands);
+    if (nearest)
+      return "Unknown: " + word + ". Did you mean " + (dashes > 0 ? "--" : "") + *nearest + "?\n";
+  }
+  return "";
+}
+
+}  // namespace
 
 Check PositiveNumber() {
   return [](CLI::Option* option) { option->check(CLI::PositiveNumber); };
@@ -160,7 +199,11 @@ std::optional<int> App::Parse(int argc, const char* const* argv) {
   try {
     app_->parse(argc, argv);
   } catch (const CLI::ParseError& error) {
-    return app_->exit(error) == 0 ? 0 : 2;
+    std::ostringstream message;
+    if (app_->exit(error, std::cout, message) == 0) return 0;
+    std::cerr << core::EscapeControls(core::WithoutSecrets(SuggestionFor(*app_) + message.str()),
+                                      "\n");
+    return 2;
   }
   return std::nullopt;
 }

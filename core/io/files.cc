@@ -14,6 +14,8 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "core/input.h"
+
 namespace homeport::core {
 namespace {
 
@@ -46,10 +48,11 @@ int Open(const std::string& path, int flags) {
   return fd;
 }
 
-// Appends all from the descriptor's position on. False with errno.
-bool ReadAll(int fd, std::string* bytes) {
+// Appends all from the descriptor's position on, or until there are more than `bytes_max`. False
+// with errno.
+bool ReadAll(int fd, std::string* bytes, uint64_t bytes_max = UINT64_MAX) {
   char buffer[65536];
-  while (true) {
+  while (bytes->size() <= bytes_max) {
     const ssize_t got = ::read(fd, buffer, sizeof buffer);
     if (got == 0) return true;
     if (got > 0) {
@@ -58,6 +61,7 @@ bool ReadAll(int fd, std::string* bytes) {
       return false;
     }
   }
+  return true;
 }
 
 bool WriteAll(int fd, std::string_view bytes) {
@@ -85,6 +89,19 @@ Result<std::string> ReadFile(const std::string& path) {
   std::string bytes;
   if (!fd.ok() || !ReadAll(fd.get(), &bytes)) return Failed("read", path);
   return bytes;
+}
+
+Result<std::string> ReadTextFile(const std::string& path, uint64_t bytes_max) {
+  const Fd fd(Open(path, O_RDONLY));
+  struct stat info = {};
+  if (!fd.ok() || ::fstat(fd.get(), &info) != 0) return Failed("read", path);
+  const bool may_fit = static_cast<uint64_t>(info.st_size) <= bytes_max;
+  std::string bytes;
+  if (may_fit && !ReadAll(fd.get(), &bytes, bytes_max)) return Failed("read", path);
+  if (may_fit && bytes.size() <= bytes_max) return DecodeText(bytes, path);
+  return Status::TooLarge(
+      bytes_max,
+      fmt::format("{} is larger than {} MiB, the limit for this file", path, bytes_max >> 20));
 }
 
 Status WriteFileAtomically(const std::string& path, std::string_view bytes, Readers readers) {

@@ -14,6 +14,9 @@
 namespace homeport::core {
 
 Result<std::string> ReadFile(const std::string& path);
+// Reads a file that a person may have saved, and returns it as DecodeText (core/input.h) does.
+// Returns kTooLarge as soon as the file turns out to have more than `bytes_max` bytes.
+Result<std::string> ReadTextFile(const std::string& path, uint64_t bytes_max);
 // Writes `path` + ".tmp", syncs, renames, syncs the directory: the old content or the new one,
 // never less.
 enum class Readers : uint8_t { kEverybody, kOwner };

@@ -7,6 +7,8 @@
 
 #include <memory>
 
+#include "core/input.h"
+
 namespace homeport::core {
 namespace {
 
@@ -47,24 +49,16 @@ bool NeedsQuotes(std::string_view value) {
   for (const unsigned char c : value) {
     if (c <= ' ' || c == '"' || c == '=' || c == '\\' || c == 0x7f) return true;
   }
-  return false;
+  return EscapeControls(value) != value;
 }
 
 void AppendQuoted(std::string_view value, std::string* out) {
-  *out += '"';
-  for (const unsigned char c : value) {
-    if (c == '"' || c == '\\') {
-      *out += '\\';
-      *out += static_cast<char>(c);
-    } else if (c == '\n') {
-      *out += "\\n";
-    } else if (c < ' ' || c == 0x7f) {
-      *out += fmt::format("\\x{:02x}", c);
-    } else {
-      *out += static_cast<char>(c);
-    }
+  std::string escaped;
+  for (const char c : value) {
+    if (c == '"' || c == '\\' || c == '\n') escaped += '\\';
+    escaped += c == '\n' ? 'n' : c;
   }
-  *out += '"';
+  out->append("\"").append(EscapeControls(escaped)).append("\"");
 }
 
 void AppendField(std::string_view key, std::string_view value, std::string* out) {

@@ -106,8 +106,8 @@ RequestBody ReadLeave(ApiArgs& args) {
   return core::LeaveGroup{TakeUin(args, "group"), TakeUin(args, "user")};
 }
 RequestBody ReadRegisterDevice(ApiArgs& args) {
-  return core::ChangeCommand(
-      core::RegisterDevice{TakeUin(args, "user"), args.TakeId("install"), TakeName(args)});
+  return core::ChangeCommand(core::RegisterDevice{TakeUin(args, "user"), args.TakeId("install"),
+                                                  args.TakeBytesIfAny("name", "name_base64")});
 }
 RequestBody ReadRemoveDevice(ApiArgs& args) {
   return core::ChangeCommand(core::RemoveDevice{TakeUin(args, "user"), args.TakeDevice()});

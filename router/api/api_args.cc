@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/input.h"
 #include "core/text.h"
 #include "router/wire/account_names.h"
 
@@ -59,6 +60,16 @@ std::optional<Number> ParseNumber(std::string_view text) {
   return number;
 }
 
+// The library says "[json.exception.parse_error.101] parse error at line 1, column 9: CAUSE; last
+// read: '...'; expected ...". What it read last is left out, since that may be long or private.
+std::string CauseOf(const Object::exception& error) {
+  constexpr size_t kBytesMax = 200;
+  std::string_view what = error.what();
+  what.remove_prefix(what.find("] ") + 2);
+  std::string cause(what.substr(0, std::min(what.find("; last read: "), kBytesMax)));
+  return core::EscapeControls(cause);
+}
+
 }  // namespace
 
 Result<Object> ParseApiObject(std::string_view text) {
@@ -68,8 +79,12 @@ Result<Object> ParseApiObject(std::string_view text) {
     return Status::BadRequest(
         fmt::format("JSON nested deeper than {} is not read", kApiJsonDepthMax));
   }
-  Object object = Object::parse(text, nullptr, /*allow_exceptions=*/false);
-  if (object.is_discarded()) return Status::BadRequest("the body is not JSON");
+  Object object;
+  try {
+    object = Object::parse(text);
+  } catch (const Object::exception& error) {
+    return Status::BadRequest("the body is not JSON: " + CauseOf(error));
+  }
   if (!object.is_object()) return Status::BadRequest("the body is no JSON object");
   // The parser takes the last; a proxy that checks who may ask might have taken the first.
   if (KeysIn(object) != outline.keys) return Status::BadRequest("a key is given twice");
@@ -239,7 +254,14 @@ core::AccountKind ApiArgs::TakeKind(std::string_view key) {
 Status ApiArgs::Finish() {
   for (const auto& [key, value] : object_.items()) {
     if (taken_.contains(key)) continue;
-    Fail(fmt::format("{} is unknown here; known: {}", Quoted(key), fmt::join(taken_, ", ")));
+    const auto nearest = core::NearestOf(key, {taken_.begin(), taken_.end()});
+    const std::string hint = nearest ? fmt::format("; did you mean {}?", *nearest) : "";
+    if (!status_.ok() && nearest && !object_.contains(*nearest)) {
+      return Status::BadRequest(
+          fmt::format("{}; {} is unknown here{}", status_.message(), Quoted(key), hint));
+    }
+    Fail(
+        fmt::format("{} is unknown here; known: {}{}", Quoted(key), fmt::join(taken_, ", "), hint));
   }
   return status_;
 }

@@ -349,6 +349,7 @@ void ClientImpl::ChangeAsync(const core::ChangeCommand& command, ChangedCallback
   const CallId call =
       calls_.Start(Now(), HomeOf(core::SubjectOf(command)), Once(command), Deadline(), &output_);
   callbacks_.emplace(call, [callback = std::move(callback)](const Result<ResponseBody>& answer) {
+    if (answer.ok() && std::holds_alternative<DeviceAnswer>(*answer)) return callback(true);
     const Result<ChangedAnswer> changed = Expected<ChangedAnswer>(answer);
     callback(changed.ok() ? Result<bool>(changed->changed) : changed.status());
   });

@@ -235,6 +235,11 @@ Result<core::DeviceNumber> ClientImpl::RegisterDevice(Uin user, uint64_t install
 }
 
 Result<bool> ClientImpl::Change(const core::ChangeCommand& command) {
+  if (std::holds_alternative<core::RegisterDevice>(command)) {
+    RETURN_IF_ERROR(
+        Ask<DeviceAnswer>(HomeOf(core::SubjectOf(command)), Once(command), Deadline()).status());
+    return true;
+  }
   ASSIGN_OR_RETURN(const ChangedAnswer answer,
                    Ask<ChangedAnswer>(HomeOf(core::SubjectOf(command)), Once(command), Deadline()));
   return answer.changed;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/input.h"
 
 namespace homeport::router {
 
@@ -34,15 +35,10 @@ Incarnation NamePartitionHome(std::string_view name, const core::ClusterConfig& 
 
 std::string Quoted(std::string_view name) {
   constexpr size_t kShown = 64;
-  std::string quoted = "'";
-  for (const char c : name.substr(0, kShown)) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x20 || byte == 0x7f) {
-      quoted += fmt::format("\\x{:02x}", byte);
-    } else {
-      quoted += c;
-    }
-  }
+  size_t end = std::min(name.size(), kShown);
+  while (end > kShown - 3 && end < name.size() && (name[end] & 0xc0) == 0x80)
+    --end;  // In a character.
+  const std::string quoted = "'" + core::EscapeControls(name.substr(0, end));
   return quoted + (name.size() > kShown ? "...'" : "'");
 }
 
