@@ -15,6 +15,7 @@
 
 #include "cli/common/output.h"
 #include "cli/coordinator.h"
+#include "cli/daemon_signals.h"
 #include "core/config/config.h"
 #include "core/flags/flags.h"
 #include "core/io/files.h"
@@ -182,33 +183,6 @@ core::Health ReplicaHost::Ready() const {
           "copy; that daemon's log says more"};
 }
 
-// Waits for SIGTERM or SIGINT on a thread of its own; all other threads have them blocked.
-class StopSignals {
- public:
-  StopSignals() {
-    sigemptyset(&set_);
-    for (const int signal : {SIGTERM, SIGINT, SIGUSR1}) sigaddset(&set_, signal);
-    ::pthread_sigmask(SIG_BLOCK, &set_, nullptr);
-    thread_ = std::thread([this] {
-      int signal = 0;
-      ::sigwait(&set_, &signal);
-      if (signal != SIGUSR1) core::LogInfo("stopping", {{"signal", ::strsignal(signal)}});
-      stop_ = true;
-      stop_.notify_all();
-    });
-  }
-  ~StopSignals() {
-    ::pthread_kill(thread_.native_handle(), SIGUSR1);
-    thread_.join();
-  }
-  const std::atomic<bool>& stop() const { return stop_; }
-
- private:
-  sigset_t set_;
-  std::atomic<bool> stop_{false};
-  std::thread thread_;
-};
-
 // Every client is a descriptor: as many as we may have.
 void RaiseDescriptorLimit() {
   rlimit limit{};
@@ -289,17 +263,17 @@ Status CheckCoordinator(const DaemonOptions& options) {
 }
 
 Status Serve(const DaemonOptions& options) {
-  ASSIGN_OR_RETURN(core::ClusterConfig config, core::LoadClusterConfig(options.config));
-  const bool is_coordinator = options.role == "coordinator";
-  RETURN_IF_ERROR(is_coordinator ? CheckCoordinator(options) : CheckOptions(options, config));
   std::string role = options.role;
   if (!options.region.empty()) role += '-' + options.region;
   if (options.replica > 0) role += fmt::format("-{}", options.replica);
   core::StartLog(options.log_level, options.log_file, role);
-  ::signal(SIGPIPE, SIG_IGN);
+  LogCrashes(options.log_file, role);
+  const DaemonSignals signals;  // before any other thread: they inherit what is blocked
+  ASSIGN_OR_RETURN(core::ClusterConfig config, core::LoadClusterConfig(options.config));
+  const bool is_coordinator = options.role == "coordinator";
+  RETURN_IF_ERROR(is_coordinator ? CheckCoordinator(options) : CheckOptions(options, config));
   RaiseDescriptorLimit();
 
-  const StopSignals signals;  // before any other thread: they inherit what is blocked
   core::Context context;
   if (is_coordinator) return ServeCoordinator(context, config, options.is_new, signals.stop());
   const core::RegionConfig& region = RegionOf(options, config);
@@ -374,7 +348,8 @@ int Run(int argc, char** argv) {
   replace->expected(0, 1)->type_name("DISK");
   app.add_option("--log-level", options.log_level, "The lowest severity to log (default: info)")
       ->check(flags::IsMember({"debug", "info", "warn", "error"}));
-  app.add_option("--log-file", options.log_file, "Write the log to this file instead of stderr")
+  app.add_option("--log-file", options.log_file,
+                 "Write the log to this file instead of stderr. SIGHUP and SIGUSR1\nreopen it")
       ->type_name("FILE");
   app.example("homeportd --config /etc/homeport/cluster.toml --region sh");
   if (const auto exit_code = app.Parse(argc, argv)) return *exit_code;
@@ -397,6 +372,7 @@ int main(int argc, char** argv) {
   try {
     return homeport::cli::Run(argc, argv);
   } catch (const std::exception& error) {
+    homeport::core::LogError("ended", {{"why", error.what()}});
     homeport::cli::Say(fmt::format("homeportd: {}", error.what()));
     return 1;
   }

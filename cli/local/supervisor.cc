@@ -42,7 +42,7 @@ constexpr off_t kLogBytesMax = 64 << 20;  // then the next start begins a new fi
 sigset_t OurSignals() {
   sigset_t set;
   sigemptyset(&set);
-  for (const int signal : {SIGCHLD, SIGTERM, SIGINT, SIGHUP}) sigaddset(&set, signal);
+  for (const int signal : {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGUSR1}) sigaddset(&set, signal);
   return set;
 }
 
@@ -197,6 +197,7 @@ void Supervisor::AddChild(const std::string& role, const std::string& region, ui
     child.log += fmt::format("-{}", replica);
   }
   child.log += ".log";
+  child.command.insert(child.command.end(), {"--log-file", child.log});
   child.http = std::move(http);
   children_.push_back(std::move(child));
 }
@@ -205,6 +206,7 @@ Status Supervisor::Run() {
   const sigset_t ours = OurSignals();
   ::sigprocmask(SIG_BLOCK, &ours, nullptr);
   ::signal(SIGPIPE, SIG_IGN);
+  has_terminal_ = ::isatty(STDIN_FILENO) == 1 || ::isatty(STDERR_FILENO) == 1;
   begun_ = Clock::now();
   for (Child& child : children_) Start(child);
   Save();
@@ -224,7 +226,7 @@ Status Supervisor::Supervise() {
     if (ready_)
       until = std::min(until, Clock::now() + (renew_.empty() ? kGrownEvery : kProbeEvery));
     const int signal = NextSignal(until - Clock::now());
-    if (signal == SIGTERM || signal == SIGINT || signal == SIGHUP) return {};
+    if (TakeSignal(signal)) return {};
     Reap();
     RestartDue();
     if (ready_) {
@@ -234,6 +236,20 @@ Status Supervisor::Supervise() {
       RETURN_IF_ERROR(LookWhetherReady());
     }
   }
+}
+
+// In a terminal, SIGHUP means that the terminal is gone. Elsewhere it comes from log rotation.
+bool Supervisor::TakeSignal(int signal) {
+  if (signal == SIGTERM || signal == SIGINT || (signal == SIGHUP && has_terminal_)) {
+    core::LogInfo("stopping", {{"signal", ::strsignal(signal)}});
+    return true;
+  }
+  if (signal != SIGHUP && signal != SIGUSR1) return false;
+  core::ReopenLog();
+  for (const Child& child : children_) {
+    if (child.state.pid != 0 && child.state.role != "wan") ::kill(child.state.pid, SIGUSR1);
+  }
+  return false;
 }
 
 void Supervisor::Start(Child& child) {
@@ -367,8 +383,7 @@ void Supervisor::StopThose(const std::function<bool(const Child&)>& those) {
   const auto deadline = Clock::now() + kStopGrace;
   // Of those that end because the configuration changed, the others are still to be ended.
   const auto wait = [&](Clock::duration longest) {
-    const int signal = NextSignal(longest);
-    told_to_end_ |= signal == SIGTERM || signal == SIGINT || signal == SIGHUP;
+    told_to_end_ |= TakeSignal(NextSignal(longest));
   };
   while (left() && Clock::now() < deadline) wait(deadline - Clock::now());
   signal_all(SIGKILL);

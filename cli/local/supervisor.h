@@ -63,6 +63,8 @@ class Supervisor {
   void AddChild(const std::string& role, const std::string& region, uint8_t replica,
                 std::vector<std::string> http);
   core::Status Supervise();
+  // Returns whether the signal asks the supervisor to stop. Others reopen the log files.
+  bool TakeSignal(int signal);
   void Start(Child& child);
   void Reap();
   void OnDeath(Child& child, int wait_status);
@@ -85,6 +87,7 @@ class Supervisor {
   std::unique_ptr<core::DirectoryLock> lock_;
   std::vector<Child> children_;
   Clock::time_point begun_{};
+  bool has_terminal_ = false;
   bool ready_ = false;
   bool stopping_ = false;
   bool told_to_end_ = false;  // while it waited for something else

@@ -1,7 +1,9 @@
 #include "core/io/log.h"
 
 #include <fmt/format.h>
+#include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/basic_file_sink.h>
+#include <spdlog/sinks/dist_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
@@ -17,11 +19,15 @@ constexpr size_t kValueBytesMax = 1024;
 struct Log {
   std::shared_ptr<spdlog::logger> logger;
   std::string role;
+  std::string file = {};
+  std::shared_ptr<spdlog::sinks::dist_sink_mt> sink = {};  // Passes lines to the current file.
 };
+
+constexpr const char* kPattern = "ts=%Y-%m-%dT%H:%M:%S.%eZ %v";
 
 std::shared_ptr<spdlog::logger> MakeLogger(spdlog::sink_ptr sink, spdlog::level::level_enum level) {
   auto logger = std::make_shared<spdlog::logger>("homeport", std::move(sink));
-  logger->set_pattern("ts=%Y-%m-%dT%H:%M:%S.%eZ %v", spdlog::pattern_time_type::utc);
+  logger->set_pattern(kPattern, spdlog::pattern_time_type::utc);
   logger->set_level(level);
   logger->flush_on(spdlog::level::debug);
   return logger;
@@ -88,17 +94,25 @@ void Write(spdlog::level::level_enum level, std::string_view name, std::string_v
 void StartLog(const std::string& level, const std::string& file, const std::string& role) {
   Log& log = TheLog();
   log.role = role;
-  std::string failure;
-  spdlog::sink_ptr sink;
-  if (!file.empty()) {
-    try {
-      sink = std::make_shared<spdlog::sinks::basic_file_sink_mt>(file);
-    } catch (const spdlog::spdlog_ex& exception) {
-      failure = exception.what();
-    }
+  log.file = file;
+  log.sink = std::make_shared<spdlog::sinks::dist_sink_mt>();
+  log.sink->add_sink(Stderr());
+  log.logger = MakeLogger(log.sink, LevelOf(level));
+  ReopenLog();
+}
+
+// If the file cannot be opened, the log stays where it was.
+void ReopenLog() {
+  const Log& log = TheLog();
+  if (log.file.empty()) return;
+  try {
+    const auto sink = std::make_shared<spdlog::sinks::basic_file_sink_mt>(log.file);
+    sink->set_formatter(
+        std::make_unique<spdlog::pattern_formatter>(kPattern, spdlog::pattern_time_type::utc));
+    log.sink->set_sinks({sink});
+  } catch (const spdlog::spdlog_ex& exception) {
+    LogError("log_file_failed", {{"file", log.file}, {"error", exception.what()}});
   }
-  log.logger = MakeLogger(sink ? sink : Stderr(), LevelOf(level));
-  if (!failure.empty()) LogError("log_file_failed", {{"file", file}, {"error", failure}});
 }
 
 void LogDebug(std::string_view event, std::initializer_list<LogField> fields) {

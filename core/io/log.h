@@ -16,6 +16,8 @@ using LogField = std::pair<std::string_view, std::string>;
 // cannot be opened is told on stderr, and so is the log. Before StartLog: warnings and errors, on
 // stderr.
 void StartLog(const std::string& level, const std::string& file, const std::string& role);
+// Opens the log file again by its name, after log rotation has moved it. Thread safe.
+void ReopenLog();
 void LogDebug(std::string_view event, std::initializer_list<LogField> fields);
 void LogInfo(std::string_view event, std::initializer_list<LogField> fields);
 void LogWarn(std::string_view event, std::initializer_list<LogField> fields);

@@ -1,0 +1,37 @@
+// How homeportd responds to signals, and how it makes sure that every exit is in its log.
+#pragma once
+
+#include <atomic>
+#include <csignal>
+#include <string>
+#include <thread>
+
+namespace homeport::cli {
+
+// Handles signals on a thread of its own. SIGTERM, SIGINT and SIGQUIT ask the process to stop.
+// SIGHUP, SIGUSR1 and SIGUSR2, which log rotation sends, reopen the log file.
+//
+// Create it before any other thread, because they must inherit the blocked signals.
+class DaemonSignals {
+ public:
+  DaemonSignals();
+  ~DaemonSignals();
+  DaemonSignals(const DaemonSignals&) = delete;
+  DaemonSignals& operator=(const DaemonSignals&) = delete;
+
+  const std::atomic<bool>& stop() const { return stop_; }
+
+ private:
+  void Run();
+
+  sigset_t handled_{};
+  std::atomic<bool> stop_{false};
+  std::atomic<bool> is_done_{false};
+  std::thread thread_;
+};
+
+// From now on a failed CHECK, an uncaught exception or a fatal signal logs the event `ended` before
+// the process dies. `log_file` and `role` are those of core::StartLog.
+void LogCrashes(const std::string& log_file, const std::string& role);
+
+}  // namespace homeport::cli
