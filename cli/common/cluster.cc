@@ -95,6 +95,19 @@ Result<Connection> ConnectCluster(const Globals& globals, std::chrono::seconds t
   return connection;
 }
 
+// Only operators may read the journal. The first region is the one that responded at connection.
+Status CheckAuthority(router::Client& client) {
+  Status read;
+  for (const router::GatewayAddress& region : std::vector(client.regions())) {
+    read = client.JournalOf(region.region).status();
+    if (!core::IsNotNow(read.code())) break;
+  }
+  if (read.code() != core::Code::kRefused) return read;
+  return Status::Refused(
+      "this command needs the cluster's secret, and the one in the configuration file is "
+      "different; nothing was changed");
+}
+
 Status CheckRegion(const ClusterConfig& config, const std::string& region) {
   if (config.FindRegion(region) != nullptr) return {};
   std::vector<std::string> names;

@@ -51,6 +51,9 @@ Result<std::unique_ptr<router::Client>> ConnectTo(const ClusterConfig& config,
                                                   router::ClientOptions options);
 
 // kBadRequest naming the regions there are.
+// Returns kRefused if the cluster does not accept the client's secret. A command that changes
+// anything without going through a gateway must call this before its first effect.
+Status CheckAuthority(router::Client& client);
 Status CheckRegion(const ClusterConfig& config, const std::string& region);
 // The account of a name, or a sentence that names it.
 Result<router::AccountView> FindAccount(router::Client& client, core::AccountKind kind,

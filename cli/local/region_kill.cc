@@ -52,6 +52,15 @@ Result<size_t> Await(const ClusterConfig& config, const std::string& region, boo
   }
 }
 
+// No gateway may be running, so the secret is compared with the one that the supervisor uses.
+Status CheckSecret(const ClusterConfig& config) {
+  ASSIGN_OR_RETURN(const ClusterConfig own,
+                   core::LoadClusterConfig(config.data + '/' + kConfigName));
+  if (own.secret == config.secret) return {};
+  return Status::Refused(
+      fmt::format("the secret in {} is not the cluster's; nothing was changed", config.file));
+}
+
 int SetRegion(const Globals& globals, const std::string& region, bool killed) {
   const char* const verb = killed ? "region kill" : "region start";
   const auto config = LoadCluster(globals);
@@ -59,6 +68,7 @@ int SetRegion(const Globals& globals, const std::string& region, bool killed) {
   if (const auto known = ProcessesOf(*config, region); !known.ok()) {
     return PrintError(verb, known.status());
   }
+  if (Status bad = CheckSecret(*config); !bad.ok()) return PrintError(verb, bad);
   if (const Status set = SetKilled(config->data, region, killed); !set.ok()) {
     return PrintError(verb, set);
   }
