@@ -55,7 +55,7 @@ std::string NameOfLife(const ClusterConfig& config, const std::string& region, I
       is_its_own |= is_there && one.incarnation == number;
       is_taken |= one.name == name || (is_there && one.incarnation != number);
     }
-    if (!is_taken && (is_its_own || !core::Exists(config.data + '/' + name))) return name;
+    if (!is_taken && (is_its_own || CheckUnused(config.data + '/' + name).ok())) return name;
   }
 }
 

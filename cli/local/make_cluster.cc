@@ -14,6 +14,7 @@
 #include <set>
 
 #include "cli/common/cluster.h"
+#include "cli/local/staged_directory.h"
 #include "coordination/backends/coordination_server.h"
 #include "coordination/backends/open.h"
 #include "core/io/files.h"
@@ -103,18 +104,14 @@ Status CheckOptions(const MakeClusterOptions& options) {
         fmt::format("--base-port {}: {} ports are needed, up to {}; at most 65535",
                     options.base_port, PortsFor(options), last_port));
   }
-  if (!core::Exists(options.data)) return {};
-  ASSIGN_OR_RETURN(const auto names, core::ListDirectory(options.data));
-  if (names.empty()) return {};
-  for (const std::string& name : names) {
-    if (name == kConfigName) {
-      return Status::BadRequest(
-          fmt::format("{} is a cluster already; `homeport up --data {}` starts it", options.data,
-                      options.data));
-    }
+  ASSIGN_OR_RETURN(const auto file, FindFileInTheWay(options.data, kConfigName));
+  if (!file) return {};
+  if (*file == kConfigName) {
+    return Status::BadRequest(fmt::format(
+        "{} is a cluster already; `homeport up --data {}` starts it", options.data, options.data));
   }
   return Status::BadRequest(fmt::format(
-      "{} is not empty and no cluster (it has {}); name a new directory", options.data, names[0]));
+      "{} is not empty and no cluster (it has {}); name a new directory", options.data, *file));
 }
 
 // A path through a door of its own from every region to all that listens in the others.
@@ -171,17 +168,6 @@ ClusterConfig ConfigFor(const MakeClusterOptions& options, int* next_port) {
   config.coordination.endpoints = {fmt::format("tcp://127.0.0.1:{}", port++)};
   config.coordination.http = fmt::format("127.0.0.1:{}", port++);
   return config;
-}
-
-Status Rename(const std::string& from, const std::string& to) {
-  if (std::rename(from.c_str(), to.c_str()) == 0) {
-    return core::SyncDirectory(std::filesystem::path(to).parent_path().string());
-  }
-  const int error = errno;
-  if (error == EBUSY || error == EXDEV) {
-    return Status::Io(fmt::format("{} is a mount point; name a directory inside it", to));
-  }
-  return Status::Io(fmt::format("cannot rename {} to {}: {}", from, to, std::strerror(error)));
 }
 
 }  // namespace
@@ -244,30 +230,22 @@ Result<ClusterConfig> MakeCluster(const MakeClusterOptions& options) {
   const int wan_control_port = port++;
   if (options.wan) config.paths = PathsThroughWan(config, port);
 
-  ClusterConfig unfinished = config;
-  unfinished.data = fmt::format("{}.making-{}", options.data, config.cluster);
-  std::error_code ignored;
-  Status status = core::MakeDirectories(unfinished.data);
-  for (const core::RegionConfig& region : unfinished.regions) {
-    if (status.ok()) status = FormatRegionDirectories(unfinished, region);
-  }
-  if (status.ok()) {
-    status = coordination::FormatCoordination(coordination::CoordinationDirectory(unfinished),
-                                              unfinished.cluster);
-  }
-  if (status.ok()) {
-    status = core::WriteFileAtomically(unfinished.data + '/' + kConfigName,
-                                       core::FormatClusterConfig(config), core::Readers::kOwner);
-  }
-  if (status.ok() && options.wan) {
-    status = core::WriteFileAtomically(unfinished.data + '/' + kWanConfigName,
-                                       WanConfig(wan_control_port));
-  }
-  if (status.ok()) status = Rename(unfinished.data, options.data);
-  if (!status.ok()) {
-    std::filesystem::remove_all(unfinished.data, ignored);
-    return status;
-  }
+  const auto fill = [&](const std::string& staging) -> Status {
+    ClusterConfig staged = config;
+    staged.data = staging + "/cluster";
+    for (const core::RegionConfig& region : staged.regions) {
+      RETURN_IF_ERROR(FormatRegionDirectories(staged, region));
+    }
+    RETURN_IF_ERROR(coordination::FormatCoordination(coordination::CoordinationDirectory(staged),
+                                                     staged.cluster));
+    if (options.wan) {
+      RETURN_IF_ERROR(core::WriteFileAtomically(staged.data + '/' + kWanConfigName,
+                                                WanConfig(wan_control_port)));
+    }
+    return core::WriteFileAtomically(staged.data + '/' + kConfigName,
+                                     core::FormatClusterConfig(config), core::Readers::kOwner);
+  };
+  RETURN_IF_ERROR(CreateStaged(options.data, "cluster", kConfigName, fill));
   return config;
 }
 

@@ -9,10 +9,12 @@
 #include <utility>
 
 #include "cli/local/make_cluster.h"
+#include "cli/local/staged_directory.h"
 #include "cli/local/up_state.h"
 #include "coordination/backends/blocking.h"
 #include "coordination/registry/registry.h"
 #include "core/io/clock.h"
+#include "core/io/directories.h"
 #include "core/io/files.h"
 #include "daemon/bootstrap/bootstrap.h"
 
@@ -59,6 +61,8 @@ Result<Incarnation> ClaimRegionNumber(const ClusterConfig& config, const std::st
 
 namespace {
 
+constexpr const char* kIdentityName = "IDENTITY";
+
 // As tables [[region]], and nothing else.
 std::string TablesOf(const ClusterConfig& config, std::vector<RegionConfig> regions) {
   ClusterConfig alone = config;
@@ -90,33 +94,39 @@ std::pair<size_t, size_t> PlaceOfRegion(const std::string& text, size_t number) 
 
 Status WriteConfig(const ClusterConfig& config, const std::string& text) {
   RETURN_IF_ERROR(core::ParseClusterConfig(text, config.file).status());
-  return core::WriteFileAtomically(config.file, text, core::Readers::kOwner);
+  std::error_code failed;  // If the file is a symbolic link, it stays one.
+  const std::string target = std::filesystem::canonical(config.file, failed).string();
+  return core::WriteFileAtomically(failed ? config.file : target, text, core::Readers::kOwner);
 }
 
 Status MakeDirectoriesOf(const ClusterConfig& config, const RegionConfig& region,
                          const std::string& from) {
-  ClusterConfig unfinished = config;
-  unfinished.regions.push_back(region);
-  unfinished.data = config.DirectoryOf(region) + ".making";
-  std::error_code failed;
-  std::filesystem::remove_all(unfinished.data, failed);
-  RETURN_IF_ERROR(FormatRegionDirectories(unfinished, region));
-  RETURN_IF_ERROR(router::AskForBootstrap(unfinished.DirectoryOf(region), from));
   const std::string dir = config.DirectoryOf(region);
-  std::filesystem::remove_all(dir, failed);  // empty, or of an addition that ended early
-  if (!failed) std::filesystem::rename(unfinished.DirectoryOf(region), dir, failed);
-  if (failed) return Status::Io(fmt::format("cannot make {}: {}", dir, failed.message()));
-  std::filesystem::remove_all(unfinished.data, failed);
-  return core::SyncDirectory(config.data);
+  // It is left from an addition that ended before the region was in the configuration.
+  if (router::IsBootstrapping(dir)) RETURN_IF_ERROR(core::RemoveFiles(dir));
+  return CreateStaged(dir, region.DirectoryName(), kIdentityName, [&](const std::string& staging) {
+    ClusterConfig staged = config;
+    staged.regions.push_back(region);
+    staged.data = staging;
+    RETURN_IF_ERROR(FormatRegionDirectories(staged, region));
+    return router::AskForBootstrap(staged.DirectoryOf(region), from);
+  });
 }
 
 }  // namespace
 
+Status CheckUnused(const std::string& dir) {
+  ASSIGN_OR_RETURN(const auto file, FindFileInTheWay(dir, kIdentityName));
+  if (!file) return {};
+  return Status::BadRequest(fmt::format("{} is not empty (it has {})", dir, *file));
+}
+
 Status MakeRegionDirectories(const ClusterConfig& config, const RegionConfig& region,
                              const std::string& from) {
   const std::string dir = config.DirectoryOf(region);
-  if (core::Exists(dir)) {
-    return Status::BadRequest(fmt::format("there is {} already; nothing was made", dir));
+  if (Status used = CheckUnused(dir); !used.ok()) {
+    return Status(used.code(),
+                  fmt::format("there is {} already; nothing was made: {}", dir, used.message()));
   }
   return MakeDirectoriesOf(config, region, from);
 }
@@ -125,7 +135,7 @@ Status MakeRegionDirectories(const ClusterConfig& config, const RegionConfig& re
 Status MakeRegion(const ClusterConfig& config, const RegionConfig& region,
                   const std::string& from) {
   RETURN_IF_ERROR(MakeDirectoriesOf(config, region, from));
-  ASSIGN_OR_RETURN(const std::string text, core::ReadFile(config.file));
+  ASSIGN_OR_RETURN(const std::string text, core::ReadTextFile(config.file, core::kConfigBytesMax));
   return WriteConfig(config, text + TablesOf(config, {region}));
 }
 
@@ -137,7 +147,7 @@ Status ReplaceRegion(const ClusterConfig& config, const RegionConfig& dead,
   });
   ClusterConfig next = config;
   next.regions[static_cast<size_t>(at - config.regions.begin())] = renamed;
-  ASSIGN_OR_RETURN(std::string text, core::ReadFile(config.file));
+  ASSIGN_OR_RETURN(std::string text, core::ReadTextFile(config.file, core::kConfigBytesMax));
   const auto [begin, end] = PlaceOfRegion(text, static_cast<size_t>(at - config.regions.begin()));
   if (begin == std::string::npos) {
     return Status::BadRequest(

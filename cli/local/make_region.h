@@ -37,4 +37,8 @@ core::Status ReplaceRegion(const core::ClusterConfig& config, const core::Region
                            const core::RegionConfig& renamed, const core::RegionConfig& region,
                            const std::string& from);
 
+// Returns kBadRequest unless a new region may be created in `dir`. It may be missing, or hold empty
+// directories such as mount points.
+Status CheckUnused(const std::string& dir);
+
 }  // namespace homeport::cli

@@ -61,11 +61,10 @@ Status CheckCluster(const ClusterConfig& config, const Options& options) {
   }
   const std::string dir = config.data + '/' + options.region;
   // Of an addition that ended before the region was one.
-  if (!core::Exists(dir) || router::IsBootstrapping(dir)) return {};
-  ASSIGN_OR_RETURN(const auto names, core::ListDirectory(dir));
-  if (names.empty()) return {};
-  return Status::BadRequest(
-      fmt::format("{} is not empty (it has {}): remove it, or choose another name", dir, names[0]));
+  if (router::IsBootstrapping(dir)) return {};
+  const Status unused = CheckUnused(dir);
+  if (unused.code() != core::Code::kBadRequest) return unused;
+  return Status::BadRequest(unused.message() + ": remove it, or choose another name");
 }
 
 Result<std::string> ChooseSource(const Connection& connection, const Options& options) {

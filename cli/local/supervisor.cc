@@ -13,6 +13,7 @@
 #include <cstdio>
 #include <cstring>
 #include <ctime>
+#include <thread>
 
 #include "cli/common/http_get.h"
 #include "cli/local/make_cluster.h"
@@ -87,6 +88,24 @@ Result<std::unique_ptr<core::DirectoryLock>> TakeLock(const std::string& data) {
   }
 }
 
+// A copy of a cluster's directory has the original's ports. If the original runs, its processes
+// would pass for ours. The processes of a supervisor that was just killed take a moment to die.
+Status CheckNothingServes(const core::ClusterConfig& config) {
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+  for (const core::RegionConfig& region : config.regions) {
+    while (HttpGet(region.http, "/healthz", kProbeTimeout).ok()) {
+      if (std::chrono::steady_clock::now() > end) {
+        return Status::Unavailable(fmt::format(
+            "another process already serves {}, the address of region {}; if this directory is a "
+            "copy, stop the original first or change the ports in {}",
+            region.http, region.name, config.file));
+      }
+      std::this_thread::sleep_for(kProbeEvery);
+    }
+  }
+  return {};
+}
+
 std::string HowItDied(int wait_status) {
   if (WIFSIGNALED(wait_status)) {
     return fmt::format("killed by signal {} ({})", WTERMSIG(wait_status),
@@ -134,6 +153,7 @@ bool Supervisor::IsWaitedFor(const Child& child) const {
 
 Result<std::unique_ptr<Supervisor>> Supervisor::Open(SupervisorOptions options) {
   ASSIGN_OR_RETURN(auto lock, TakeLock(options.config.data));
+  RETURN_IF_ERROR(CheckNothingServes(options.config));
   RemoveUpState(options.config.data);  // of one that was killed
   std::unique_ptr<Supervisor> supervisor(new Supervisor(std::move(options), std::move(lock)));
   RETURN_IF_ERROR(supervisor->Plan());

@@ -74,7 +74,7 @@ class Supervisor {
   // one after the other, so that they know them (supervisor_growth.cc). A dead region may have got
   // another name: then its place is a new one's.
   void Grow();
-  void TakeNewRegions(const std::string& text);
+  void TakeNewRegions();
   void EndRenamed(const core::ClusterConfig& next);
   void RenewNext();
   void StopAll();

@@ -23,13 +23,13 @@ void Supervisor::Grow() {
   const auto text = core::ReadFile(options_.config.file);
   if (text.ok() && *text != config_text_) {
     config_text_ = *text;
-    TakeNewRegions(*text);
+    TakeNewRegions();
   }
   RenewNext();
 }
 
-void Supervisor::TakeNewRegions(const std::string& text) {
-  auto config = core::ParseClusterConfig(text, options_.config.file);
+void Supervisor::TakeNewRegions() {
+  auto config = core::LoadClusterConfig(options_.config.file);
   if (!config.ok()) {
     core::LogWarn("config_not_read", {{"why", config.status().message()}});
     return;

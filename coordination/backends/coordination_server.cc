@@ -9,6 +9,7 @@
 #include "coordination/protocol/codec.h"
 #include "coordination/store/store_machine.h"
 #include "core/io/clock.h"
+#include "core/io/directories.h"
 #include "core/io/files.h"
 #include "core/io/log.h"
 #include "core/os/rocks_store.h"
@@ -134,13 +135,10 @@ class CoordinationServerImpl final : public CoordinationServer {
 }  // namespace
 
 Status FormatCoordination(const std::string& dir, const std::string& cluster) {
-  if (core::Exists(dir)) {
-    ASSIGN_OR_RETURN(const auto names, core::ListDirectory(dir));
-    if (!names.empty()) {
-      return Status::BadRequest(
-          fmt::format("{} is not empty (it has {}): a new coordination store needs a new directory",
-                      dir, names[0]));
-    }
+  ASSIGN_OR_RETURN(const auto file, core::FindAnyFile(dir));
+  if (file) {
+    return Status::BadRequest(fmt::format(
+        "{} is not empty (it has {}): a new coordination store needs a new directory", dir, *file));
   }
   RETURN_IF_ERROR(core::MakeDirectories(dir + "/store"));
   ASSIGN_OR_RETURN(const auto store, OpenStore(dir));
@@ -150,7 +148,8 @@ Status FormatCoordination(const std::string& dir, const std::string& cluster) {
 
 Result<std::unique_ptr<CoordinationServer>> CoordinationServer::Open(
     core::Context& context, const CoordinationServerOptions& options) {
-  if (!core::Exists(options.dir + "/store")) {
+  ASSIGN_OR_RETURN(const auto file, core::FindAnyFile(options.dir + "/store"));
+  if (!file) {
     return Status::Unavailable(fmt::format(
         "there is no coordination store in {}: is the disk mounted? Only for a cluster that never "
         "had one: --new",

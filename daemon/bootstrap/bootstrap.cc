@@ -16,6 +16,7 @@
 #include "coordination/registry/registry.h"
 #include "coordination/registry/takeover_registry.h"
 #include "core/io/clock.h"
+#include "core/io/directories.h"
 #include "core/io/files.h"
 #include "core/io/log.h"
 #include "core/messaging/failover/region_snapshot.h"
@@ -127,7 +128,11 @@ class Bootstrapper {
   Result<SnapshotAnswer> Ask(SnapshotAsk ask, int tries_max = std::numeric_limits<int>::max());
   bool Pause(Duration duration) const;
   Status Stopped() const { return Status::Unavailable("stopped"); }
-  std::string NewStore() const { return dir_ + "/store.new"; }
+  // An empty `store` that the operator provided may be a volume, so the rows go straight into it.
+  std::string NewStore() const {
+    const bool is_provided = core::Exists(dir_ + "/store") && !core::Exists(dir_ + "/store.new");
+    return dir_ + (is_provided ? "/store" : "/store.new");
+  }
 
   core::Context& context_;
   const core::ClusterConfig& config_;
@@ -249,17 +254,19 @@ Status Bootstrapper::TakeHello(const core::RegionConfig& of, core::DealerSocket*
 // ---- the snapshot
 
 Status Bootstrapper::Begin() {
-  if (core::Exists(dir_ + "/store")) {
+  ASSIGN_OR_RETURN(const auto file, core::FindAnyFile(dir_ + "/store"));
+  if (file && mark_.phase == Phase::kAsked) {
     return Status::BadRequest(fmt::format(
         "{0}/store is there already: only a region that has none begins with a snapshot. If the "
         "region has no users, remove it; else remove {1}",
         dir_, MarkFile(dir_)));
   }
   std::error_code failed;
-  std::filesystem::remove_all(NewStore(), failed);
+  std::filesystem::remove_all(dir_ + "/store.new", failed);
   if (failed) {
-    return Status::Io(fmt::format("cannot remove {}: {}", NewStore(), failed.message()));
+    return Status::Io(fmt::format("cannot remove {}/store.new: {}", dir_, failed.message()));
   }
+  RETURN_IF_ERROR(core::RemoveFiles(dir_ + "/store"));
   mark_.phase = Phase::kPulling;
   mark_.snapshot = core::RandomBits() | 1;
   return WriteMark(dir_, mark_);
@@ -365,7 +372,7 @@ Status Bootstrapper::Join() {
 }
 
 Status Bootstrapper::Install() {
-  if (core::Exists(NewStore())) {
+  if (core::Exists(dir_ + "/store.new")) {
     std::error_code failed;
     std::filesystem::rename(NewStore(), dir_ + "/store", failed);
     if (failed) {

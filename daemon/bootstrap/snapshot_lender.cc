@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/io/clock.h"
+#include "core/io/directories.h"
 #include "core/io/files.h"
 #include "core/io/log.h"
 #include "core/messaging/failover/region_snapshot.h"
@@ -147,7 +148,7 @@ void SnapshotLender::Remove(uint64_t snapshot) {
 // Of an earlier life: they have their whole time again.
 void SnapshotLender::FindLent() {
   if (!core::Exists(dir_)) return;
-  const auto names = core::ListDirectory(dir_);
+  const auto names = core::ListContents(dir_);
   if (!names.ok()) return;
   for (const std::string& name : *names) {
     const bool is_whole =

@@ -2,11 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 
 #include "core/codec.h"
+#include "core/io/directories.h"
 #include "core/io/files.h"
 #include "quorum_queue/protocol/queue.capnp.h"
 
@@ -123,11 +126,65 @@ Status CheckIdentity(const std::string& dir, const Identity& expected, const Ide
   return Status::Ok();
 }
 
+namespace {
+
+// A directory that cannot be renamed keeps its old contents in a subdirectory. That has the suffix
+// until everything is in it.
+constexpr std::string_view kReplacedPrefix = "replaced-";
+constexpr std::string_view kMovingSuffix = ".moving";
+
+Status Move(const std::string& from, const std::string& to) {
+  if (::rename(from.c_str(), to.c_str()) == 0) return {};
+  return Status::Io(fmt::format("cannot move {} to {}: {}", from, to, std::strerror(errno)));
+}
+
+// IDENTITY goes first: with it, a replica would start on a part of its log.
+Result<std::string> MoveContents(const std::string& dir, const std::string& moving) {
+  RETURN_IF_ERROR(core::MakeDirectories(moving));
+  if (core::Exists(FileOf(dir))) RETURN_IF_ERROR(Move(FileOf(dir), FileOf(moving)));
+  RETURN_IF_ERROR(core::SyncDirectory(dir));
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, core::ListContents(dir));
+  for (const std::string& name : names) {
+    if (name == "LOCK" || name.starts_with(kReplacedPrefix)) continue;
+    RETURN_IF_ERROR(Move(dir + '/' + name, moving + '/' + name));
+  }
+  RETURN_IF_ERROR(core::SyncDirectory(moving));
+  std::string aside = moving.substr(0, moving.size() - kMovingSuffix.size());
+  while (core::Exists(aside)) aside += 'x';  // The same copy may have been restored before.
+  RETURN_IF_ERROR(Move(moving, aside));
+  RETURN_IF_ERROR(core::SyncDirectory(dir));
+  return aside;
+}
+
+// Returns where the contents of `dir` are now.
+Result<std::string> SetAside(const std::string& dir, core::DiskId disk) {
+  const std::string name = fmt::format("{}{:016x}", kReplacedPrefix, disk.value());
+  const std::string beside = dir + '.' + name;
+  // Renaming a symbolic link would put the new directory on another file system.
+  std::error_code ignored;
+  if (!std::filesystem::is_symlink(dir, ignored) && Move(dir, beside).ok()) return beside;
+  return MoveContents(dir, fmt::format("{}/{}{}", dir, name, kMovingSuffix));
+}
+
+Status FinishSettingAside(const std::string& dir) {
+  if (!core::Exists(dir)) return {};
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, core::ListContents(dir));
+  const auto moving = std::find_if(names.begin(), names.end(), [](const std::string& name) {
+    return name.starts_with(kReplacedPrefix) && name.ends_with(kMovingSuffix);
+  });
+  return moving == names.end() ? Status() : MoveContents(dir, dir + '/' + *moving).status();
+}
+
+}  // namespace
+
 Status FormatReplica(const std::string& dir, const Identity& identity) {
   if (core::Exists(dir)) {
-    ASSIGN_OR_RETURN(std::vector<std::string> names, core::ListDirectory(dir));
+    ASSIGN_OR_RETURN(std::vector<std::string> names, core::ListContents(dir));
     // Of a format that was cut short.
     std::erase(names, std::string(kName) + ".tmp");
+    std::erase_if(names, [](const std::string& name) {
+      return name == "LOCK" || name.starts_with(kReplacedPrefix);
+    });
     if (!names.empty()) {
       return Status::BadRequest(
           fmt::format("{} is not empty (it has {}): not formatted. Give an empty or new directory",
@@ -165,14 +222,10 @@ Result<std::string> FormatForReplace(const std::string& dir, const Identity& exp
     }
     // A replica that still runs on it would go on, and acknowledge what no start finds again.
     ASSIGN_OR_RETURN(lock, core::DirectoryLock::Take(dir));
-    const std::string aside = fmt::format("{}.replaced-{:016x}", dir, found.disk.value());
-    if (::rename(dir.c_str(), aside.c_str()) != 0) {
-      return Status::BadRequest(
-          fmt::format("{} could not be moved to {}: {}. Move what is in it away by hand, then "
-                      "start with --replace again",
-                      dir, aside, std::strerror(errno)));
-    }
+    ASSIGN_OR_RETURN(const std::string aside, SetAside(dir, found.disk));
     moved = fmt::format("; what was there is now {}", aside);
+  } else {
+    RETURN_IF_ERROR(FinishSettingAside(dir));
   }
   RETURN_IF_ERROR(FormatReplica(dir, fresh));
   return fmt::format("{} has a new disk {:016x}, to be restored from the other two{}", dir,
