@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "core/io/log.h"
+#include "core/os/wal_tail.h"
 #include "core/store/store_layer.h"
 
 namespace homeport::core {
@@ -294,7 +295,13 @@ Result<std::unique_ptr<RocksStore>> RocksStore::Open(const std::string& dir,
                                                      uint64_t memtable_bytes,
                                                      DurableAt durable_at) {
   rocksdb::DB* db = nullptr;
-  const rocksdb::Status status = rocksdb::DB::Open(DatabaseOptions(dir, memtable_bytes), dir, &db);
+  rocksdb::Options options = DatabaseOptions(dir, memtable_bytes);
+  rocksdb::Status status = rocksdb::DB::Open(options, dir, &db);
+  if (status.IsCorruption() && durable_at == DurableAt::kWrite && OnlyLastWriteIsTorn(dir)) {
+    LogWarn("store_torn_write_dropped", {{"dir", dir}, {"why", status.ToString()}});
+    options.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
+    status = rocksdb::DB::Open(options, dir, &db);
+  }
   if (!status.ok()) {
     return Status::Io(fmt::format(
         "cannot open the store in {}: {}; is another process using it, or is the disk damaged?",
