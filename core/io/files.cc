@@ -195,7 +195,8 @@ Result<std::unique_ptr<DirectoryLock>> DirectoryLock::Take(const std::string& di
                     pid.empty() ? "(unknown)" : pid));
   }
   if (::ftruncate(fd.get(), 0) != 0 || !WriteAll(fd.get(), fmt::format("{}\n", ::getpid()))) {
-    return Failed("write", path);
+    // The pid is only a hint, and a full disk must not keep a process from starting.
+    if (errno != ENOSPC && errno != EDQUOT) return Failed("write", path);
   }
   return std::unique_ptr<DirectoryLock>(new DirectoryLock(fd.Release()));
 }

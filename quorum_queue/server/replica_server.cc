@@ -3,9 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
+#include <cstring>
 #include <map>
 #include <set>
+#include <thread>
 #include <utility>
 
 #include "core/format.h"
@@ -98,6 +101,8 @@ class ReplicaServerOnDisk final : public ReplicaServer {
   void Handle(Instant now, const core::PeerId& peer, const Frames& frames);
   bool MayHandle(Instant now, const ReplicaRequest& request);
   void LookForSpace(Instant now);
+  bool WaitForSpace();
+  Status WriteIdentityPatiently();
   // Not yet, if it may wait.
   void SyncAppended(Instant now);
   void Sync();
@@ -134,6 +139,8 @@ class ReplicaServerOnDisk final : public ReplicaServer {
   std::optional<Instant> sync_at_;  // what is not synced may wait until then
   uint64_t unsynced_records_ = 0;
   uint64_t unsynced_bytes_ = 0;
+  const std::atomic<bool>* stop_ = nullptr;  // The argument of Run.
+  bool waited_for_space_ = false;
   bool full_ = false;
   Instant next_space_try_{};
   Instant next_tick_{};
@@ -149,6 +156,7 @@ class ReplicaServerOnDisk final : public ReplicaServer {
 Status ReplicaServerOnDisk::OpenLog() {
   SegmentLogOptions log = options_.log;
   log.dir = options_.dir;
+  log.on_no_space = [this] { return WaitForSpace(); };
   LogReplay replay;
   replay.record = [this](RecordNumber record, std::string_view header, uint64_t body_size) {
     return replica_.Replay(record, header, body_size);
@@ -180,6 +188,18 @@ Status ReplicaServerOnDisk::OpenLog() {
   return Status::Ok();
 }
 
+// The write in hand can be neither refused nor undone, and a restart would only meet the same full
+// disk. Returns false if the process is to end instead.
+bool ReplicaServerOnDisk::WaitForSpace() {
+  if (stop_ == nullptr || *stop_) return false;
+  if (!std::exchange(waited_for_space_, true)) {
+    core::LogWarn("replica_full", {{"reason", "a write waits for space in " + options_.dir}});
+    metrics_.full.Set(1);
+  }
+  std::this_thread::sleep_for(kSpaceRetryEvery);
+  return true;
+}
+
 Status ReplicaServerOnDisk::Start() {
   RETURN_IF_ERROR(OpenLog());
   ASSIGN_OR_RETURN(socket_, core::ZmtpRouter::Listen(SocketOptionsOf(options_)));
@@ -199,7 +219,9 @@ Status ReplicaServerOnDisk::Start() {
 void ReplicaServerOnDisk::Run(const std::atomic<bool>& stop) {
   core::Poller poller;
   poller.Add(socket_->pollable());
+  stop_ = &stop;
   while (!stop.load(std::memory_order_relaxed) && !amnesiac_) {
+    if (std::exchange(waited_for_space_, false)) metrics_.full.Set(full_ ? 1 : 0);
     const Instant now = core::SteadyNow();
     if (now >= next_tick_) OnTick(now);
     const bool received = Drain(now);
@@ -416,10 +438,20 @@ void ReplicaServerOnDisk::CarryOut(AnswerEffect effect) {
   Send(effect.peer, EncodeAnswer(effect.answer, effect.compress));
 }
 
+Status ReplicaServerOnDisk::WriteIdentityPatiently() {
+  const auto lacks_space = [](const Status& status) {
+    return status.message().ends_with(std::strerror(ENOSPC)) ||
+           status.message().ends_with(std::strerror(EDQUOT));
+  };
+  Status written = WriteIdentity(options_.dir, identity_);
+  while (lacks_space(written) && WaitForSpace()) written = WriteIdentity(options_.dir, identity_);
+  return written;
+}
+
 Status ReplicaServerOnDisk::BecomeMember() {
   identity_.recovering = false;
   metrics_.recovering.Set(0);
-  RETURN_IF_ERROR(WriteIdentity(options_.dir, identity_));
+  RETURN_IF_ERROR(WriteIdentityPatiently());
   core::LogInfo("replica_restored", {{"region", identity_.region},
                                      {"replica", std::to_string(identity_.replica)},
                                      {"disk", fmt::format("{:016x}", identity_.disk.value())}});
@@ -428,7 +460,7 @@ Status ReplicaServerOnDisk::BecomeMember() {
 
 void ReplicaServerOnDisk::CarryOut(const RememberLifeEffect& effect) {
   identity_.life = effect.life;
-  if (const Status known = WriteIdentity(options_.dir, identity_); !known.ok()) {
+  if (const Status known = WriteIdentityPatiently(); !known.ok()) {
     // The region must not hear that it is remembered.
     core::LogError("identity_not_written", {{"why", known.message()}});
     std::abort();

@@ -1,6 +1,8 @@
 #include "quorum_queue/storage/page_writer.h"
 
 #include <fcntl.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -21,6 +23,13 @@ int OpenForPages(const char* path) {
   int fd = ::open(path, O_RDWR | O_DIRECT | O_CLOEXEC);
   if (fd < 0 && errno == EINVAL) fd = ::open(path, O_RDWR | O_CLOEXEC);
   return fd;
+}
+
+void DisableCopyOnWrite(int fd) {
+  int flags = 0;
+  if (::ioctl(fd, FS_IOC_GETFLAGS, &flags) != 0) return;
+  flags |= FS_NOCOW_FL;
+  ::ioctl(fd, FS_IOC_SETFLAGS, &flags);
 }
 
 bool WritePages(int fd, const char* bytes, uint64_t size, uint64_t offset) {
@@ -51,7 +60,8 @@ PageBuffer MakePageBuffer(uint64_t size) {
   return buffer;
 }
 
-PageWriter::PageWriter() : buffer_(MakePageBuffer(kBufferBytes)) {}
+PageWriter::PageWriter(std::function<bool()> retry)
+    : retry_(std::move(retry)), buffer_(MakePageBuffer(kBufferBytes)) {}
 
 void PageWriter::Begin(int fd, uint64_t end, std::string_view tail_page) {
   CHECK(tail_page.size() == end % kPageBytes, "the tail page is what precedes the end", end,
@@ -87,7 +97,12 @@ bool PageWriter::Flush() {
 
 // Keeps the page that the end lies in.
 bool PageWriter::WriteOut(uint64_t size) {
-  if (!WritePages(fd_, buffer_.get(), size, page_offset_)) return false;
+  while (!WritePages(fd_, buffer_.get(), size, page_offset_)) {
+    const int error = errno;
+    if ((error == ENOSPC || error == EDQUOT) && retry_ && retry_()) continue;
+    errno = error;
+    return false;
+  }
   const uint64_t whole = used_ - used_ % kPageBytes;
   std::memmove(buffer_.get(), buffer_.get() + whole, used_ - whole);
   page_offset_ += whole;

@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <cstdlib>
+#include <functional>
 #include <memory>
 #include <string_view>
 
@@ -21,6 +22,9 @@ namespace homeport::quorum_queue {
 // Opens an existing file for direct writes, or for plain ones where the file system has no others.
 // -1 and errno when neither works.
 int OpenForPages(const char* path);
+// Asks a copy-on-write file system to overwrite the pages of this empty file in place, so that
+// writing them cannot run out of space. Other file systems ignore it.
+void DisableCopyOnWrite(int fd);
 // pwrite of whole pages from an aligned buffer; all of them, or false and errno. When the file
 // system refuses direct writes only now, goes on with plain ones.
 bool WritePages(int fd, const char* bytes, uint64_t size, uint64_t offset);
@@ -34,7 +38,9 @@ PageBuffer MakePageBuffer(uint64_t size);
 
 class PageWriter {
  public:
-  PageWriter();
+  // If the file system has no space for a write, `retry` is called. It may wait, and returns whether
+  // to write again. Only a copy-on-write file system needs space to overwrite a page.
+  explicit PageWriter(std::function<bool()> retry = nullptr);
 
   // Goes on in another file, at `end`. `tail_page`: what stands between the page boundary before
   // and `end`.
@@ -49,6 +55,7 @@ class PageWriter {
  private:
   bool WriteOut(uint64_t size);
 
+  const std::function<bool()> retry_;
   PageBuffer buffer_;
   int fd_ = -1;
   uint64_t page_offset_ = 0;  // in the file, of buffer_

@@ -93,7 +93,8 @@ class SegmentLogOnDisk final : public SegmentLog {
         generation_(recovered.generation + 1),
         next_(recovered.next_record),
         recent_first_(recovered.next_record),
-        sealed_(recovered.sealed) {
+        sealed_(recovered.sealed),
+        pages_(options_.on_no_space) {
     for (RecoveredSegment& from : recovered.segments) {
       Segment segment;
       segment.file.path = std::move(from.path);

@@ -39,6 +39,9 @@ struct SegmentLogOptions {
   // Called when a write or fdatasync fails; must not return. Default: prints the reason and ends
   // the process with code 70.
   std::function<void(const std::string& reason)> on_fatal;
+  // Called when a copy-on-write file system has no space to overwrite a page. It may wait, and
+  // returns whether to try again. By default that is a failed write.
+  std::function<bool()> on_no_space = nullptr;
 };
 
 // What of a log cannot be read, though it was on disk.

@@ -209,6 +209,7 @@ Result<SegmentFile> SegmentPool::MakeFile() {
   std::string preparing = options_.dir + "/preparing";
   const int fd = ::open(preparing.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
   if (fd < 0) return IoError("cannot create", preparing);
+  DisableCopyOnWrite(fd);
   const int pages_fd = OpenForPages(preparing.c_str());
   Status written = pages_fd < 0 ? IoError("cannot open", preparing) : WriteZeros(pages_fd);
   if (pages_fd >= 0) ::close(pages_fd);

@@ -96,6 +96,7 @@ class RelayLogOnDisk final : public RelayLog {
   std::vector<RelayLoad> TakeLoaded() override;
   void Release(StreamId stream, Seq through) override;
   uint64_t bytes() const override { return bytes_.load(std::memory_order_relaxed); }
+  bool stalled() const override { return stalled_; }
 
  private:
   struct Waiting {
@@ -145,6 +146,8 @@ class RelayLogOnDisk final : public RelayLog {
   bool stop_ = false;
 
   std::atomic<uint64_t> persisted_ = 0;
+  std::atomic<bool> stalled_ = false;
+  bool thread_started_ = false;
   std::thread thread_;
 };
 
@@ -155,6 +158,13 @@ Status RelayLogOnDisk::Start() {
   options.dir = dir_;
   options.segment_bytes = segment_bytes_;
   options.log_bytes_max = log_bytes_max_;
+  options.on_no_space = [this] {
+    if (!thread_started_) return false;
+    if (!stalled_.exchange(true))
+      core::LogWarn("relay_log_full", {{"dir", dir_}, {"why", "a write waits for space"}});
+    std::unique_lock lock(queue_mutex_);
+    return !queue_filled_.wait_for(lock, kFullRetryAfter, [this] { return stop_; });
+  };
   record_bytes_max_ = options.record_bytes_max;
   qq::RecoveryReport report;
   Result<std::unique_ptr<qq::SegmentLog>> log = qq::SegmentLog::Open(
@@ -178,6 +188,7 @@ Status RelayLogOnDisk::Start() {
     const Seq by_others = other != runs.rend() ? other->last() : Seq(0);
     ends_at_open_.push_back({stream, last.last(), last.epoch, by_others});
   }
+  thread_started_ = true;
   thread_ = std::thread([this] { SyncLoop(); });
   return {};
 }
@@ -230,6 +241,7 @@ void RelayLogOnDisk::SyncLoop() {
     uint64_t appended = 0;
     for (Waiting& waiting : *taken) {
       while (!AppendOne(&waiting)) {
+        stalled_ = true;
         Persist(appended);
         CarryOutLoads();
         CarryOutReleases();  // may be what makes room
@@ -239,6 +251,7 @@ void RelayLogOnDisk::SyncLoop() {
       appended = waiting.token;
     }
     Persist(appended);
+    stalled_ = false;
   }
 }
 

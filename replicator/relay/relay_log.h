@@ -54,6 +54,8 @@ class RelayLog {
   // nothing in them is. They may be there again after a restart.
   virtual void Release(StreamId stream, Seq through) = 0;
   virtual uint64_t bytes() const = 0;  // on disk, in segments not released
+  // Returns whether an entry is waiting for disk space.
+  virtual bool stalled() const = 0;
 };
 
 }  // namespace homeport::replicator
