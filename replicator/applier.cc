@@ -44,6 +44,7 @@ bool Applier::Apply(Instant now, std::string_view payload, uint64_t log_bytes, O
   }
   if (retry_at_.has_value()) {
     retry_at_.reset();
+    store_error_.clear();
     out->Tell("store_ok", fmt::format("stream={}", stream_));
   }
   applied_ = applied_ + 1;
@@ -85,6 +86,7 @@ void Applier::Refused(Instant now, const core::Status& status, Outbox* out) {
               fmt::format("stream={} seq={} why={}", stream_, applied_ + 1, status.message()));
   }
   retry_at_ = now + kRetryAfter;
+  store_error_ = status.message();
 }
 
 }  // namespace homeport::replicator

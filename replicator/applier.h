@@ -38,6 +38,8 @@ class Applier {
   core::WallMs written_at() const { return written_at_; }
   // The store refused the last entry. Apply tries again from NextDeadline() on.
   bool blocked() const { return retry_at_.has_value(); }
+  // Returns the store's error while blocked(), and an empty string otherwise.
+  const std::string& store_error() const { return store_error_; }
   std::optional<Instant> NextDeadline() const { return corrupt_ ? std::nullopt : retry_at_; }
 
  private:
@@ -51,6 +53,7 @@ class Applier {
   Seq last_awaited_;
   core::WallMs written_at_{0};
   std::optional<Instant> retry_at_;
+  std::string store_error_;
   bool corrupt_ = false;
 };
 

@@ -15,6 +15,17 @@ namespace {
 
 constexpr uint64_t kRetryAfterMs = 100;
 
+Status Expired(const std::optional<WriteStall>& stall, std::string_view outcome) {
+  if (!stall) {
+    return Status::NoQuorum(fmt::format("2 of 3 replicas did not confirm in time; {}", outcome));
+  }
+  if (stall->cause == WriteStall::Cause::kStoreFailing) {
+    return Status::Unavailable(fmt::format("{}; {}", stall->detail, outcome));
+  }
+  return Status::NoQuorum(
+      fmt::format("2 of 3 replicas did not confirm in time: {}; {}", stall->detail, outcome));
+}
+
 }  // namespace
 
 void CommandQueue::Add(Instant now, Ticket ticket, core::Command command, Outbox* out) {
@@ -48,18 +59,18 @@ void CommandQueue::AnswerFirst(size_t commands, Outbox* out) {
   }
 }
 
-void CommandQueue::AnswerExpired(Instant now, Outbox* out) {
+void CommandQueue::AnswerExpired(Instant now, const std::optional<WriteStall>& stall, Outbox* out) {
   while (expired_ < evaluated_.size() && evaluated_[expired_].deadline <= now) {
-    out->Refuse(evaluated_[expired_++].ticket,
-                Status::NoQuorum("2 of 3 replicas did not confirm in time; the outcome is unknown "
-                                 "until a retry with the same client message id tells"));
+    out->Refuse(
+        evaluated_[expired_++].ticket,
+        Expired(stall,
+                "the outcome is unknown until a retry with the same client message id tells"));
   }
   if (expired_ < evaluated_.size()) return;
   while (!queued_.empty() && queued_.front().deadline <= now) {
     out->Refuse(
         queued_.front().ticket,
-        Status::NoQuorum("2 of 3 replicas did not confirm earlier commands in time, and this "
-                         "one was not begun; try again"));
+        Expired(stall, "this command waited for earlier ones and was not begun; try again"));
     queued_.pop_front();
   }
 }

@@ -36,7 +36,8 @@ class CommandQueue {
   size_t evaluated() const { return evaluated_.size(); }
   // What the first of those that are evaluated say holds. REQUIRES: there are so many.
   void AnswerFirst(size_t commands, Outbox* out);
-  void AnswerExpired(Instant now, Outbox* out);
+  // Refuses the commands whose deadline has passed, and names `stall` as the cause if there is one.
+  void AnswerExpired(Instant now, const std::optional<WriteStall>& stall, Outbox* out);
   std::optional<Instant> NextDeadline() const;
   // The region stops: all are refused.
   void Stop(const std::string& why, Outbox* out);

@@ -201,13 +201,20 @@ struct StreamLag {
   std::optional<Seq> begins_at;
   // An alarm: committed, and no replica of its home has it.
   std::optional<Seq> held_nowhere;
-  RelayEnd received = {};  // the end of what its relay log has, or gets soon
+  RelayEnd received = {};        // the end of what its relay log has, or gets soon
+  std::string store_error = {};  // Why the row store refuses the next entry. Empty if it does not.
 };
 // A region that this one's stream does not wait for.
 struct AwayStatus {
   Incarnation region;
   StreamId stream;
   bool needs_bootstrap = false;  // entries that it lacks are gone
+};
+// Why a shard completes no write at present.
+struct WriteStall {
+  enum class Cause : uint8_t { kNoQuorum, kReplicasFull, kStoreFailing };
+  Cause cause = Cause::kNoQuorum;
+  std::string detail;
 };
 struct ShardStatus {
   ShardId shard;
@@ -219,6 +226,7 @@ struct ShardStatus {
   Seq applied;
   size_t commands_queued = 0;
   size_t intents_pending = 0;
+  std::optional<WriteStall> stall = {};
 };
 struct RegionStatus {
   std::vector<ShardStatus> shards;

@@ -277,6 +277,7 @@ StreamLag Replayer::Lag() const {
   lag.stream = options_.stream;
   lag.applied = applier_.applied();
   lag.received = end_;
+  lag.store_error = applier_.store_error();
   lag.committed = std::max({received_, options_.relay.last, heard_of_});
   if (reader_ != nullptr) {
     const qq::ReaderStatus reader = reader_->Status();

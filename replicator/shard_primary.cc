@@ -28,6 +28,7 @@ constexpr uint64_t kTailBytesPerEntry = 1 << 20;
 constexpr uint64_t kKeeperSessions = uint64_t{1} << 40;
 constexpr uint64_t kTailSessions = uint64_t{1} << 41;
 constexpr uint64_t kSessionsPerReader = uint64_t{1} << 24;
+constexpr core::Duration kCommitOverdueAfter = std::chrono::seconds(3);
 
 qq::WriterOptions WriterOptionsOf(const ShardPrimaryOptions& options) {
   qq::WriterOptions writer = options.writer;
@@ -81,6 +82,8 @@ void ShardPrimary::StepWriter(Instant now, qq::WriterEvent event, Outbox* out) {
       Opened(now, opened->open, out);
     } else if (auto* committed = std::get_if<qq::CommittedEffect>(&effect)) {
       committed_ = committed->committed;
+      uncommitted_since_.reset();
+      commit_is_overdue_ = false;
     } else if (auto* stopped = std::get_if<qq::StoppedEffect>(&effect)) {
       out->Warn("fenced", fmt::format("stream={} by={}", stream(), stopped->by));
       out->Stop(
@@ -534,7 +537,13 @@ void ShardPrimary::Tick(Instant now, Outbox* out) {
   if (reader_ != nullptr) StepReader(now, qq::ReaderTick{}, out);
   keeper_.Tick(now, out);
   for (auto& [stream, tail] : tails_) tail.Tick(now, out);
-  commands_.AnswerExpired(now, out);
+  const bool awaits_commit = !in_flight_.empty() && in_flight_.front().seq > committed_;
+  uncommitted_since_ =
+      awaits_commit ? std::optional(uncommitted_since_.value_or(now)) : std::nullopt;
+  commit_is_overdue_ = awaits_commit && now - *uncommitted_since_ >= kCommitOverdueAfter;
+  if (const auto due = commands_.NextDeadline(); due && *due <= now) {
+    commands_.AnswerExpired(now, Stall(), out);
+  }
 }
 
 void ShardPrimary::ReleaseNews(Instant now, qq::ReleaseNews release, Outbox* out) {
@@ -723,6 +732,32 @@ std::string ShardPrimary::WhyNot() const {
       awaited.seq, awaited.stream);
 }
 
+std::optional<WriteStall> ShardPrimary::Stall() const {
+  using Cause = WriteStall::Cause;
+  if (applier_.blocked()) {
+    return WriteStall{Cause::kStoreFailing,
+                      "the row store refuses writes: " + applier_.store_error()};
+  }
+  const qq::WriterStatus writer = writer_->Status();
+  if (!writer.has_quorum) {
+    std::vector<uint8_t> silent;
+    silent.reserve(writer.silent.size());
+    for (const qq::ReplicaSlot& slot : writer.silent) silent.push_back(replicas_.NumberOf(slot));
+    return WriteStall{Cause::kNoQuorum,
+                      fmt::format("replicas {} do not answer the region", JoinReplicas(silent))};
+  }
+  const bool is_opening = !open_.has_value();
+  if (writer.refused_full && (commit_is_overdue_ || is_opening)) {
+    return WriteStall{Cause::kReplicasFull,
+                      fmt::format("a replica's disk is full, and an entry waits for replicas {}",
+                                  JoinReplicas(WaitingFor(writer)))};
+  }
+  if (!commit_is_overdue_) return std::nullopt;
+  return WriteStall{Cause::kNoQuorum,
+                    fmt::format("replicas {} have not stored an entry for seconds",
+                                JoinReplicas(WaitingFor(writer)))};
+}
+
 std::vector<uint8_t> ShardPrimary::WaitingFor(const qq::WriterStatus& writer) const {
   std::vector<uint8_t> numbers;
   for (const qq::ReplicaSlot& slot : writer.waiting_for) {
@@ -742,6 +777,7 @@ ShardStatus ShardPrimary::Status() const {
   status.applied = applier_.applied();
   status.commands_queued = commands_.queued();
   status.intents_pending = pending_count_;
+  status.stall = Stall();
   return status;
 }
 
@@ -754,6 +790,7 @@ StreamLag ShardPrimary::Lag() const {
   lag.applied_written_at = applier_.written_at();
   lag.begins_at = trimmed_;
   lag.held_nowhere = held_nowhere_;
+  lag.store_error = applier_.store_error();
   return lag;
 }
 

@@ -204,6 +204,7 @@ class ShardPrimary {
 
   void ApplyCommitted(Instant now, Outbox* out);
   std::string WhyNot() const;
+  std::optional<WriteStall> Stall() const;
   std::vector<uint8_t> WaitingFor(const quorum_queue::WriterStatus& writer) const;
   StreamId stream() const { return {options_.self, options_.shard}; }
 
@@ -218,6 +219,9 @@ class ShardPrimary {
   std::vector<quorum_queue::ReaderEffect> reader_effects_;
   bool stopped_ = false;
   std::optional<Instant> heard_;
+  // When a tick first found an uncommitted entry, if nothing has been committed since.
+  std::optional<Instant> uncommitted_since_;
+  bool commit_is_overdue_ = false;
 
   // ---- catching up
   // Of the own stream, until it is applied to open_.

@@ -6,127 +6,19 @@
 #include <chrono>
 #include <map>
 
-#include "cli/common/http_get.h"
+#include "cli/admin/status_problems.h"
 #include "cli/common/region_orders.h"
 #include "cli/common/verbs.h"
 #include "cli/local/up_state.h"
 #include "core/messaging/model/operations.h"
+#include "core/os/http.h"
 
 namespace homeport::cli {
 namespace {
 
 using router::RegionReport;
 
-constexpr std::chrono::milliseconds kProbeTimeout{1000};
-constexpr std::chrono::seconds kRegionTimeout{3};
 constexpr int kQuorum = 2;
-
-struct ReplicaProbe {
-  bool up = false;
-  std::string why_not;
-};
-struct RegionProbe {
-  std::optional<RegionReport> report;
-  std::string why_not;  // when there is no report
-  std::vector<ReplicaProbe> replicas;
-};
-struct Lag {
-  std::string at;
-  std::string of;
-  uint64_t committed = 0;    // of all shards together
-  uint64_t entries = 0;      // of them not applied
-  double seconds = 0;        // age of the newest entry applied, while there are newer ones
-  int64_t heard_ms_ago = 0;  // longest silence of its streams; -1: never heard
-};
-
-ReplicaProbe Probe(const core::ReplicaConfig& replica) {
-  const auto answer = HttpGet(replica.http, "/readyz", kProbeTimeout);
-  if (!answer.ok()) return {false, answer.status().message()};
-  return {answer->code == 200, answer->code == 200 ? "" : answer->body};
-}
-
-// A daemon that must not serve opens no gateway, but says at /readyz why, and what to do.
-// Its code does not tell: it is ready to give its tail out.
-std::string WhyDown(const core::RegionConfig& region, const Status& of_gateway) {
-  const auto answer = HttpGet(region.http, "/readyz", kProbeTimeout);
-  if (!answer.ok() || answer->body == "ok\n") return of_gateway.message();
-  return fmt::format("its gateway does not answer, and its daemon says: {}",
-                     answer->body.substr(0, answer->body.find('\n')));
-}
-
-// The highest committed position of each stream that any region tells of.
-std::map<uint64_t, uint64_t> CommittedOf(const std::vector<RegionProbe>& probes) {
-  std::map<uint64_t, uint64_t> committed;
-  for (const RegionProbe& probe : probes) {
-    if (!probe.report) continue;
-    for (const auto& stream : probe.report->streams) {
-      uint64_t& highest = committed[stream.stream.value()];
-      highest = std::max(highest, stream.committed);
-    }
-  }
-  return committed;
-}
-
-// The takeovers that any region knows.
-core::Takeovers TakeoversOf(const std::vector<RegionProbe>& probes) {
-  core::Takeovers most;
-  for (const RegionProbe& probe : probes) {
-    if (probe.report && probe.report->takeovers.count() > most.count()) {
-      most = probe.report->takeovers;
-    }
-  }
-  return most;
-}
-
-std::vector<Lag> LagsOf(const ClusterConfig& config, const std::vector<RegionProbe>& probes) {
-  const auto committed = CommittedOf(probes);
-  const core::Takeovers takeovers = TakeoversOf(probes);
-  std::map<std::pair<size_t, size_t>, Lag> lags;  // (at, of), by place in the configuration
-  for (size_t at = 0; at < probes.size(); ++at) {
-    if (!probes[at].report) continue;
-    for (const auto& stream : probes[at].report->streams) {
-      const auto* home = config.FindRegion(stream.stream.incarnation());
-      if (home == nullptr || home->name == config.regions[at].name) continue;
-      if (takeovers.IsDead(home->incarnation)) continue;
-      Lag& lag = lags[{at, home - config.regions.data()}];
-      lag.at = config.regions[at].name;
-      lag.of = home->name;
-      const uint64_t behind = committed.at(stream.stream.value()) - stream.applied;
-      lag.committed += committed.at(stream.stream.value());
-      lag.entries += behind;
-      if (behind > 0 && stream.applied_written_at_ms > 0) {
-        lag.seconds = std::max(lag.seconds,
-                               static_cast<double>(NowMs() - stream.applied_written_at_ms) / 1000);
-      }
-      const bool never = stream.heard_ms_ago < 0 || lag.heard_ms_ago < 0;
-      lag.heard_ms_ago = never ? -1 : std::max(lag.heard_ms_ago, stream.heard_ms_ago);
-    }
-  }
-  std::vector<Lag> list;
-  for (auto& [pair, lag] : lags) list.push_back(std::move(lag));
-  return list;
-}
-
-// What a dead region had beyond its cuts.
-struct TailLook {
-  bool told = false;   // by its heir
-  bool known = false;  // its disks give it out
-  uint64_t left = 0;   // entries that its heir has not read
-};
-TailLook LookAtTail(const std::vector<RegionProbe>& probes, core::Incarnation dead) {
-  TailLook look;
-  for (const RegionProbe& probe : probes) {
-    if (!probe.report) continue;
-    for (const RegionReport::Tail& tail : probe.report->tails) {
-      if (tail.stream.incarnation() != dead) continue;
-      look.told = true;
-      look.known = tail.committed > 0;
-      if (!look.known) return look;
-      look.left += tail.committed - std::min(tail.reconciled, tail.committed);
-    }
-  }
-  return look;
-}
 
 // "; 17 entries that only sh had are still to be read"
 std::string DescribeTail(const TailLook& look, const std::string& name) {
@@ -137,21 +29,6 @@ std::string DescribeTail(const TailLook& look, const std::string& name) {
   if (look.left == 0) return fmt::format("; all that only {} had is read", name);
   return fmt::format("; {} entries that only {} had are still to be read", FormatCount(look.left),
                      name);
-}
-
-std::string NameOf(const ClusterConfig& config, core::Incarnation incarnation) {
-  const core::RegionConfig* region = config.FindRegion(incarnation);
-  return region != nullptr ? region->name : std::to_string(incarnation.value());
-}
-
-// What operators ordered, as all regions that answer know it together.
-std::vector<core::RegionState> OrdersOf(const std::vector<RegionProbe>& probes) {
-  std::vector<core::RegionState> states;
-  for (const RegionProbe& probe : probes) {
-    if (!probe.report) continue;
-    for (const core::RegionState& state : probe.report->states) core::MergeState(state, &states);
-  }
-  return states;
 }
 
 Json ToJson(const ClusterConfig& config, const core::RegionConfig& region,
@@ -217,7 +94,7 @@ Json StreamsOf(const ClusterConfig& config, const std::vector<RegionProbe>& prob
 }
 
 void PrintAsJson(const ClusterConfig& config, const std::vector<RegionProbe>& probes,
-                 const std::optional<UpState>& up) {
+                 const std::vector<ClusterProblem>& problems, const std::optional<UpState>& up) {
   Json json = {
       {"cluster", config.cluster}, {"shard_count", config.shards}, {"regions", Json::array()}};
   for (size_t i = 0; i < probes.size(); ++i)
@@ -249,47 +126,20 @@ void PrintAsJson(const ClusterConfig& config, const std::vector<RegionProbe>& pr
                            {"heard_ms_ago", lag.heard_ms_ago}});
   }
   json["streams"] = StreamsOf(config, probes);
+  json["problems"] = Json::array();
+  for (const ClusterProblem& problem : problems) {
+    json["problems"].push_back(
+        {{"region", problem.region.empty() ? Json(nullptr) : Json(problem.region)},
+         {"cause", problem.cause},
+         {"detail", problem.detail}});
+  }
   if (up) json["processes"] = ToJson(up->processes);
   PrintJson(json);
 }
 
-// What an operator must not miss: data that a region lacks and can no longer pull, or that nobody
-// has.
-void AddAlarms(const ClusterConfig& config, const std::string& name, const RegionReport& report,
-               std::vector<std::string>* remarks) {
-  std::map<std::string, std::pair<std::string, bool>> away;  // by region: shards, whether lost
-  for (const RegionReport::Away& one : report.away) {
-    auto& [shards, lost] = away[NameOf(config, one.region)];
-    shards += fmt::format("{}{}", shards.empty() ? "" : ",", one.stream.shard().value());
-    lost = lost || one.needs_bootstrap;
-  }
-  for (const auto& [region, what] : away) {
-    remarks->push_back(
-        what.second
-            ? fmt::format("{} NEEDS BOOTSTRAP: it was away past the retention limit, and {} has "
-                          "trimmed what it lacks, shards {}",
-                          region, name, what.first)
-            : fmt::format("{} is away past the retention limit: {} no longer keeps entries for it, "
-                          "shards {}; it is needed back soon",
-                          region, name, what.first));
-  }
-  for (const auto& stream : report.streams) {
-    const std::string home = NameOf(config, stream.stream.incarnation());
-    const uint16_t shard = stream.stream.shard().value();
-    if (stream.begins_at > 0) {
-      remarks->push_back(fmt::format(
-          "{} NEEDS BOOTSTRAP: it has {} shard {} up to entry {}, and {} keeps it from {} on", name,
-          home, shard, stream.applied, home, stream.begins_at));
-    }
-    if (stream.held_nowhere > 0) {
-      remarks->push_back(fmt::format("{} finds entry {} of {} shard {} on NO REPLICA of {}", name,
-                                     stream.held_nowhere, home, shard, home));
-    }
-  }
-}
-
 std::string StateOf(const RegionProbe& probe) {
-  if (!probe.report) return "down";
+  if (!probe.report)
+    return probe.readiness.starts_with(core::kNoWritesPrefix) ? "NO WRITES" : "down";
   const auto up = std::count_if(probe.replicas.begin(), probe.replicas.end(),
                                 [](const ReplicaProbe& replica) { return replica.up; });
   if (up < kQuorum) return "no quorum";
@@ -312,7 +162,8 @@ std::string OrderedOf(const std::vector<core::RegionState>& orders, core::Incarn
          (is_on(core::RegionOrder::kDrain) ? ", drained" : "");
 }
 
-void PrintRegions(const ClusterConfig& config, const std::vector<RegionProbe>& probes) {
+void PrintRegions(const ClusterConfig& config, const std::vector<RegionProbe>& probes,
+                  const std::vector<ClusterProblem>& problems) {
   Table table({"REGION", "STATE", "PID", "REPLICAS", "ENTRIES", "TRIMMED", "QUEUED", "PENDING"});
   std::vector<std::string> remarks;
   const std::vector<core::RegionState> orders = OrdersOf(probes);
@@ -332,27 +183,13 @@ void PrintRegions(const ClusterConfig& config, const std::vector<RegionProbe>& p
       continue;
     }
     uint64_t entries = 0, trimmed = 0, queued = 0, pending = 0, up = 0;
-    for (size_t k = 0; k < probe.replicas.size(); ++k) {
-      up += probe.replicas[k].up;
-      if (!probe.replicas[k].up)
-        remarks.push_back(fmt::format("{} replica {} is down: {}", name,
-                                      config.regions[i].NumberOfReplica(k),
-                                      probe.replicas[k].why_not));
-    }
-    if (!probe.report) remarks.push_back(fmt::format("{} is down: {}", name, probe.why_not));
+    for (const ReplicaProbe& replica : probe.replicas) up += replica.up;
     if (probe.report) {
       for (const auto& shard : probe.report->shards) {
         entries += shard.committed;
         queued += shard.commands_queued;
         pending += shard.intents_pending;
-        if (!shard.ready)
-          remarks.push_back(
-              fmt::format("{} shard {} {}", name, shard.shard.value(), shard.why_not));
       }
-    }
-    if (probe.report) {
-      if (!probe.report->writes_refused.empty()) remarks.push_back(probe.report->writes_refused);
-      AddAlarms(config, name, *probe.report, &remarks);
       for (const auto& stream : probe.report->streams) {
         if (stream.stream.incarnation() == incarnation) trimmed += stream.trimmed;
       }
@@ -367,11 +204,12 @@ void PrintRegions(const ClusterConfig& config, const std::vector<RegionProbe>& p
   }
   table.Print();
   for (const std::string& remark : remarks) PrintLine("  " + remark);
+  for (const ClusterProblem& problem : problems) PrintLine("  " + problem.detail);
 }
 
 void PrintAsTable(const ClusterConfig& config, const std::vector<RegionProbe>& probes,
-                  const std::optional<UpState>& up) {
-  PrintRegions(config, probes);
+                  const std::vector<ClusterProblem>& problems, const std::optional<UpState>& up) {
+  PrintRegions(config, probes, problems);
   Table lags({"AT", "OF", "COMMITTED", "APPLIED", "LAG ENTRIES", "LAG SECONDS", "HEARD"});
   for (const Lag& lag : LagsOf(config, probes)) {
     lags.Add({lag.at, lag.of, FormatCount(lag.committed), FormatCount(lag.committed - lag.entries),
@@ -394,26 +232,7 @@ void PrintAsTable(const ClusterConfig& config, const std::vector<RegionProbe>& p
   processes.Print();
 }
 
-// Each region is given a few seconds: a dead one must not hold up the rest.
-std::vector<RegionProbe> ProbeAll(const Globals& globals, const ClusterConfig& config) {
-  const auto connection = ConnectCluster(globals, kRegionTimeout);
-  std::vector<RegionProbe> probes;
-  for (const core::RegionConfig& region : config.regions) {
-    RegionProbe& probe = probes.emplace_back();
-    for (const core::ReplicaConfig& replica : region.replicas) {
-      probe.replicas.push_back(Probe(replica));
-    }
-    auto report = connection.ok() ? connection->client->ReportOf(region.name) : connection.status();
-    if (report.ok()) {
-      probe.report = std::move(report).value();
-    } else {
-      probe.why_not = WhyDown(region, report.status());
-    }
-  }
-  return probes;
-}
-
-int Show(const Globals& globals) {
+int Show(const Globals& globals, bool check) {
   const auto config = LoadCluster(globals);
   if (!config.ok()) return PrintError("status", config.status());
   const std::vector<RegionProbe> probes = ProbeAll(globals, *config);
@@ -423,17 +242,29 @@ int Show(const Globals& globals) {
     if (!state.ok()) return PrintError("status", state.status());
     up = std::move(state).value();
   }
-  globals.format == Format::kJson ? PrintAsJson(*config, probes, up)
-                                  : PrintAsTable(*config, probes, up);
-  return kExitOk;
+  std::vector<ClusterProblem> problems = ProblemsOf(*config, probes);
+  if (check) {
+    for (ClusterProblem& problem : AskForMoreProblems(globals, *config, probes)) {
+      problems.push_back(std::move(problem));
+    }
+  }
+  globals.format == Format::kJson ? PrintAsJson(*config, probes, problems, up)
+                                  : PrintAsTable(*config, probes, problems, up);
+  if (!check || problems.empty()) return kExitOk;
+  Say(fmt::format("homeport: an operator is needed: {}{}", problems[0].detail,
+                  problems.size() > 1 ? fmt::format(" (and {} more)", problems.size() - 1) : ""));
+  return kExitFailed;
 }
 
 }  // namespace
 
 void AddStatus(CommandLine& line) {
-  line.Add(&line.app, "status", "Show the regions, replicas, replication lag and processes",
-           [&globals = line.globals] { return Show(globals); })
-      ->example("homeport status --data ./cluster");
+  const auto check = std::make_shared<bool>(false);
+  auto* status =
+      line.Add(&line.app, "status", "Show the regions, replicas, replication lag and processes",
+               [&globals = line.globals, check] { return Show(globals, *check); });
+  status->add_flag("--check", *check, "Exit with 1 if anything needs an operator");
+  status->example("homeport status --data ./cluster");
 }
 
 }  // namespace homeport::cli

@@ -18,6 +18,14 @@ using router::RegionReport;
 
 namespace {
 
+// Other causes may stop a region's writes too, but only a lost lease keeps them stopped.
+bool LacksLease(const router::RegionReport& report) {
+  // Release 9b9a805 reports no problems, and refuses writes for no other reason.
+  if (report.problems.empty()) return !report.writes_refused.empty();
+  return std::ranges::any_of(report.problems,
+                             [](const auto& problem) { return problem.cause == "lease_lost"; });
+}
+
 // A dead region takes all of it. Not less: replicas that are far away, or lost a packet, would
 // count as dead, and what only they have would not be brought over.
 constexpr std::chrono::seconds kRegionTimeout{2};
@@ -125,7 +133,7 @@ Result<FailoverFacts> FailoverCluster::Gather(const FailoverSides& sides) {
     ASSIGN_OR_RETURN(DeadRegion dead, replicas.get());
     dead.holds_lease = rows_.contains(coordination::LeaseKey(region->incarnation));
     dead.answers = report.ok();
-    dead.accepts_writes = report.ok() && report->ready && report->writes_refused.empty();
+    dead.accepts_writes = report.ok() && report->ready && !LacksLease(*report);
     dead.needs_bootstrap =
         report.ok() && std::any_of(report->streams.begin(), report->streams.end(),
                                    [](const auto& stream) { return stream.begins_at > 0; });

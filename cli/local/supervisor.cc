@@ -25,6 +25,7 @@
 namespace homeport::cli {
 namespace {
 
+constexpr std::chrono::seconds kAcceptNoWritesAfter{15};
 using core::Result;
 using core::Status;
 using std::chrono::milliseconds;
@@ -359,11 +360,16 @@ Status Supervisor::LookWhetherReady() {
                                              NameOf(child.state), child.log, LastLines(child)));
     }
     if (child.ready || !IsWaitedFor(child)) continue;
-    child.ready = std::all_of(child.http.begin(), child.http.end(), [](const std::string& address) {
-      const auto answer = HttpGet(address, "/readyz", kProbeTimeout);
-      return answer.ok() &&
-             (answer->code == 200 || answer->body.starts_with(core::kRecoveringWord));
-    });
+    child.ready =
+        std::all_of(child.http.begin(), child.http.end(), [&](const std::string& address) {
+          const auto answer = HttpGet(address, "/readyz", kProbeTimeout);
+          if (!answer.ok()) return false;
+          // A region that only serves reads is better than no cluster at all.
+          if (answer->body.starts_with(core::kNoWritesPrefix)) {
+            return Clock::now() - begun_ > kAcceptNoWritesAfter;
+          }
+          return answer->code == 200 || answer->body.starts_with(core::kRecoveringWord);
+        });
     if (!child.ready && Clock::now() - begun_ > options_.ready_timeout) {
       const auto answer = HttpGet(child.http[0], "/readyz", kProbeTimeout);
       return Status::Unavailable(fmt::format(

@@ -54,7 +54,7 @@ httplib::Server::Handler Answer(std::function<Health()> ask) {
 class HttpServerThread final : public HttpServer {
  public:
   HttpServerThread(std::shared_ptr<prometheus::Registry> registry, std::function<Health()> healthy,
-                   std::function<Health()> ready) {
+                   std::function<Health()> ready, std::function<void()> before_scrape) {
     server_.new_task_queue = [] { return new httplib::ThreadPool(kThreads); };
     server_.set_socket_options(ReuseAddressOnly);
     server_.set_payload_max_length(kRequestBytesMax);
@@ -63,12 +63,14 @@ class HttpServerThread final : public HttpServer {
     server_.set_keep_alive_max_count(1);  // an idle client must not hold one of few threads
     server_.Get("/healthz", Answer(std::move(healthy)));
     server_.Get("/readyz", Answer(std::move(ready)));
-    server_.Get("/metrics", [registry = std::move(registry)](const httplib::Request&,
-                                                             httplib::Response& response) {
-      std::ostringstream text;
-      prometheus::TextSerializer().Serialize(text, registry->Collect());
-      response.set_content(text.str(), "text/plain; version=0.0.4; charset=utf-8");
-    });
+    server_.Get("/metrics",
+                [registry = std::move(registry), before_scrape = std::move(before_scrape)](
+                    const httplib::Request&, httplib::Response& response) {
+                  if (before_scrape) before_scrape();
+                  std::ostringstream text;
+                  prometheus::TextSerializer().Serialize(text, registry->Collect());
+                  response.set_content(text.str(), "text/plain; version=0.0.4; charset=utf-8");
+                });
   }
 
   ~HttpServerThread() override {
@@ -110,10 +112,11 @@ class HttpServerThread final : public HttpServer {
 
 Result<std::unique_ptr<HttpServer>> HttpServer::Start(
     const std::string& address, std::shared_ptr<prometheus::Registry> registry,
-    std::function<Health()> healthy, std::function<Health()> ready) {
+    std::function<Health()> healthy, std::function<Health()> ready,
+    std::function<void()> before_scrape) {
   ASSIGN_OR_RETURN(const Address parsed, ParseAddress(address));
-  auto server =
-      std::make_unique<HttpServerThread>(std::move(registry), std::move(healthy), std::move(ready));
+  auto server = std::make_unique<HttpServerThread>(std::move(registry), std::move(healthy),
+                                                   std::move(ready), std::move(before_scrape));
   RETURN_IF_ERROR(server->Listen(parsed));
   return std::unique_ptr<HttpServer>(std::move(server));
 }

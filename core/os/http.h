@@ -16,6 +16,10 @@ namespace homeport::core {
 // does not wait for it.
 inline constexpr std::string_view kRecoveringWord = "recovering";
 
+// How a region's /readyz begins if the region cannot commit or apply writes. The cause and the
+// details follow: "no writes: no_quorum: replicas 2, 3 do not answer the region".
+inline constexpr std::string_view kNoWritesPrefix = "no writes: ";
+
 struct Health {
   bool ok = true;
   std::string text;  // one line: why not
@@ -25,10 +29,12 @@ class HttpServer {
  public:
   // `address`: "127.0.0.1:7102"; port 0 for any free one. The callbacks are called from the
   // server's threads. Not ok is answered with 503 and the text. kIo when the address is in use.
+  // `before_scrape`, if given, runs before each response to /metrics.
   static Result<std::unique_ptr<HttpServer>> Start(const std::string& address,
                                                    std::shared_ptr<prometheus::Registry> registry,
                                                    std::function<Health()> healthy,
-                                                   std::function<Health()> ready);
+                                                   std::function<Health()> ready,
+                                                   std::function<void()> before_scrape = {});
   virtual ~HttpServer() = default;
   // With the real port.
   virtual const std::string& address() const = 0;

@@ -215,7 +215,10 @@ class RocksStoreOnDisk final : public RocksStore {
 
   Status Resume() override {
     const rocksdb::Status status = db_->Resume();
-    return status.ok() ? Status() : Failed("resume writes to", status);
+    if (status.ok()) return {};
+    const Status failed = Failed("resume writes to", status);
+    const bool is_fatal = status.severity() >= rocksdb::Status::Severity::kFatalError;
+    return is_fatal ? Status::Corrupt(failed.message()) : failed;
   }
 
   Status Checkpoint(const std::string& dir) override {

@@ -31,7 +31,8 @@ class RocksStore : public Store {
   // small, before it returns. Else every eighth flush, however little it had, has hundreds of
   // megabytes written again. From any thread. kIo as Write; no row is changed either way.
   virtual Status MergeSmallFiles() = 0;
-  // After a full disk: tries to go on. Ok when the database accepts writes.
+  // Tries to go on after a failed write or flush. Returns ok if the database accepts writes again,
+  // kIo if another call may help, and kCorrupt if only opening the database again can.
   virtual Status Resume() = 0;
   // Copies all that it has now into the new directory `dir`, on the same disk: hard links, after a
   // flush. From any thread.

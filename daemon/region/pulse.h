@@ -12,6 +12,7 @@
 #include "core/os/http.h"
 #include "core/time.h"
 #include "replicator/region.h"
+#include "router/wire/views.h"
 
 namespace homeport::router {
 
@@ -21,6 +22,8 @@ class Pulse {
   void Tell(core::Health ready);
   core::Health Healthy() const;
   core::Health Ready() const;
+  // Returns a description if the event loop has been blocked for seconds, else an empty string.
+  std::string WhyStuck() const;
 
  private:
   std::atomic<int64_t> turned_ = core::SteadyNow().time_since_epoch().count();
@@ -29,6 +32,7 @@ class Pulse {
 };
 
 // Whether the region serves, and the first reason why it does not.
-core::Health ReadinessOf(bool ready, const replicator::RegionStatus& status);
+core::Health ReadinessOf(bool ready, const replicator::RegionStatus& status,
+                         const std::vector<RegionReport::Problem>& problems = {});
 
 }  // namespace homeport::router

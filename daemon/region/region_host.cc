@@ -29,6 +29,7 @@
 #include "daemon/region/region_directory.h"
 #include "daemon/region/region_groups.h"
 #include "daemon/region/region_metrics.h"
+#include "daemon/region/region_problems.h"
 #include "daemon/region/region_queues.h"
 #include "daemon/region/region_watch.h"
 #include "daemon/region/relay_fetcher.h"
@@ -75,8 +76,13 @@ enum class FlushEnd : uint8_t { kNone, kOk, kFailed };
 class RegionInDirectory : public RegionView {
  public:
   RegionInDirectory(const replicator::Region* region, const RegionGroups* groups,
-                    const RegionQueues* queues, const RegionFence* fence)
-      : region_(region), groups_(groups), queues_(queues), fence_(fence) {}
+                    const RegionQueues* queues, const RegionFence* fence,
+                    std::function<HostConditions()> conditions)
+      : region_(region),
+        groups_(groups),
+        queues_(queues),
+        fence_(fence),
+        conditions_(std::move(conditions)) {}
   bool ready() const override { return region_->ready(); }
   replicator::RegionStatus Status() const override { return region_->Status(); }
   router::QueueGroups QueueGroups() const override { return groups_->view(); }
@@ -84,12 +90,17 @@ class RegionInDirectory : public RegionView {
     return queues_->SilenceOf(region, now);
   }
   core::Status AcceptsWrites() const override { return fence_->AcceptsWrites(); }
+  std::vector<RegionReport::Problem> Problems(
+      const replicator::RegionStatus& status) const override {
+    return ProblemsOf(status, conditions_());
+  }
 
  private:
   const replicator::Region* region_;
   const RegionGroups* groups_;
   const RegionQueues* queues_;
   const RegionFence* fence_;
+  const std::function<HostConditions()> conditions_;
 };
 
 replicator::RegionOptions OptionsOf(const core::ClusterConfig& config, Incarnation self) {
@@ -205,6 +216,7 @@ class RegionHostImpl final : public RegionHost {
   bool DrainRows();
   void BeginDigests();
   void SendReplies();
+  HostConditions Conditions() const;
   void Publish(Instant now);
 
   const core::ClusterConfig config_;
@@ -243,6 +255,7 @@ class RegionHostImpl final : public RegionHost {
   Pulse pulse_;
 
   bool store_refuses_ = false;
+  Status drained_;                                     // The result of the last DrainRows.
   std::vector<GatewayOutput::Digest> digests_wanted_;  // not begun yet
   std::vector<replicator::RegionEffect> effects_;
   GatewayOutput output_;
@@ -280,7 +293,7 @@ RegionHostImpl::RegionHostImpl(core::Context& context, const RegionHostOptions& 
       takeovers_known_(core::LoadTakeovers(rows_).count()),
       ids_(context, &config_, self_.incarnation, directory_.ids),
       fetcher_(context, &config_, self_.incarnation),
-      view_(&region_, &groups_, &queues_, fence_.get()),
+      view_(&region_, &groups_, &queues_, fence_.get(), [this] { return Conditions(); }),
       gateway_(GatewayOptionsOf(config_, self_.name), &rows_, &view_),
       watch_(config_, self_.incarnation, started_),
       queues_(&config_, self_.incarnation),
@@ -296,7 +309,8 @@ Status RegionHostImpl::Connect(core::Context& context) {
   RETURN_IF_ERROR(StartKeeper(context));
   ASSIGN_OR_RETURN(http_, core::HttpServer::Start(
                               self_.http, registry_, [this] { return pulse_.Healthy(); },
-                              [this] { return pulse_.Ready(); }));
+                              [this] { return pulse_.Ready(); },
+                              [this] { metrics_.SetLoopStuck(!pulse_.WhyStuck().empty()); }));
   core::LogInfo("region_started", {{"region", self_.name},
                                    {"cluster", config_.cluster},
                                    {"incarnation", std::to_string(self_.incarnation.value())},
@@ -317,6 +331,7 @@ Status RegionHostImpl::StartFront(core::Context& context) {
   options.address = self_.api;
   options.gateway = clients_->endpoint();
   options.registry = registry_;
+  options.why_gateway_is_silent = [this] { return pulse_.WhyStuck(); };
   ASSIGN_OR_RETURN(front_, HttpFront::Start(context, std::move(options)));
   return {};
 }
@@ -349,6 +364,7 @@ Status RegionHostImpl::StartKeeper(core::Context& context) {
 // ---- the loop
 
 Status RegionHostImpl::Run(const std::atomic<bool>& stop) {
+  pulse_.Turned(SteadyNow());
   Step(SteadyNow(), replicator::UseIds{directory_.ids});
   while (!stop && why_stop_.ok()) {
     const Instant now = SteadyNow();
@@ -437,7 +453,7 @@ void RegionHostImpl::ReceiveRequests(Instant now) {
 
 // So that other threads see what this one does. False when the disk cannot take it now.
 bool RegionHostImpl::DrainRows() {
-  const Status drained = rows_.Drain();
+  const Status drained = drained_ = rows_.Drain();
   if (drained.ok() != store_refuses_) return drained.ok();
   store_refuses_ = !drained.ok();
   flusher_.SetFull(store_refuses_);
@@ -695,8 +711,18 @@ uint64_t RegionHostImpl::HighestId() const {
 
 // ---- what others may know
 
+HostConditions RegionHostImpl::Conditions() const {
+  return {drained_.ok() ? flusher_.failure() : drained_, fence_->AcceptsWrites(),
+          directory_.relay->stalled()};
+}
+
 void RegionHostImpl::Publish(Instant now) {
   next_publish_ = now + kPublishEvery;
+  // The streams hold every acknowledged write, so the next start replays what the store lacks.
+  if (const Status store = flusher_.failure(); store.code() == core::Code::kCorrupt) {
+    why_stop_ = Status::Io("the row store must be opened again: " + store.message());
+  }
+  if (store_refuses_) DrainRows();
   BeginDigests();  // the disk may have room again
   RegionFigures figures;
   figures.now = now;
@@ -705,7 +731,8 @@ void RegionHostImpl::Publish(Instant now) {
   figures.status = region_.Status();
   EndAtCuts(core::LoadTakeovers(rows_), figures.now, &figures.status);
   figures.ready = region_.ready();
-  figures.accepts_writes = fence_->AcceptsWrites().ok();
+  figures.problems = view_.Problems(figures.status);
+  figures.accepts_writes = !StopsWrites(figures.problems);
   figures.lease_left = fence_->lease_left();
   figures.region = &region_.stats();
   figures.gateway = &gateway_.stats();
@@ -729,7 +756,7 @@ void RegionHostImpl::Publish(Instant now) {
   ids_.Look(now, highest_id);
   Step(now, replicator::UseIds{ids_.Above(highest_id)});
   keeper_->SetWriters(OpenWritersOf(self_.incarnation, figures.status));
-  pulse_.Tell(ReadinessOf(figures.ready, figures.status));
+  pulse_.Tell(ReadinessOf(figures.ready, figures.status, figures.problems));
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "core/status.h"
 #include "core/version.h"
+#include "daemon/region/region_problems.h"
 
 namespace homeport::router {
 
@@ -62,6 +63,18 @@ RegionMetrics::RegionMetrics(std::shared_ptr<prometheus::Registry> registry,
   for (const core::RegionConfig& known : config.regions) names_[known.incarnation] = known.name;
   for (size_t i = 0; i < region.replicas.size(); ++i) {
     waiting_[static_cast<uint8_t>(region.NumberOfReplica(i) - 1)] = 0;
+  }
+  accepts_writes_ = &prometheus::BuildGauge()
+                         .Name(std::string(kPrefix) + "accepts_writes")
+                         .Help("1 while the region can commit and apply writes.")
+                         .Register(*registry_)
+                         .Add({{"region", region_}});
+  auto& problems = prometheus::BuildGauge()
+                       .Name(std::string(kPrefix) + "problem")
+                       .Help("1 while the region has this problem, which needs an operator.")
+                       .Register(*registry_);
+  for (const std::string_view cause : kProblemCauses) {
+    problems_[cause] = &problems.Add({{"region", region_}, {"cause", std::string(cause)}});
   }
   command_seconds_ = AddHistogram(
       *registry_, region_, "command_seconds",
@@ -252,10 +265,20 @@ void RegionMetrics::UpdateTotals(const RegionFigures& figures) {
           figures.queue_sends_dropped);
 }
 
+void RegionMetrics::SetLoopStuck(bool is_stuck) {
+  problems_.at(kLoopStuck)->Set(is_stuck ? 1 : 0);
+  if (is_stuck) accepts_writes_->Set(0);
+}
+
 void RegionMetrics::Update(const RegionFigures& figures) {
   Set("ready", "1 while all shards serve.", figures.ready ? 1 : 0);
-  Set("accepts_writes", "1 while writes are accepted; 0: its lease is not held (fence = lease).",
-      figures.accepts_writes ? 1 : 0);
+  accepts_writes_->Set(figures.accepts_writes ? 1 : 0);
+  for (const auto& [cause, gauge] : problems_) {
+    const auto found = std::ranges::find(figures.problems, cause, &RegionReport::Problem::cause);
+    gauge->Set(found != figures.problems.end() ? 1 : 0);
+  }
+  Set("retention_delay_seconds", "How much later old rows are deleted because a clock was wrong.",
+      Seconds(figures.status.retention_delay));
   if (figures.lease_left) {
     Set("lease_left_seconds", "For how long its lease holds, if nobody renews it.",
         Seconds(*figures.lease_left));

@@ -32,6 +32,7 @@ struct RegionFigures {
   replicator::RegionStatus status;
   bool ready = false;
   bool accepts_writes = true;
+  std::vector<RegionReport::Problem> problems;
   std::optional<core::Duration> lease_left;  // nullopt: it needs none
   const replicator::RegionStats* region = nullptr;
   const GatewayStats* gateway = nullptr;
@@ -59,6 +60,8 @@ class RegionMetrics {
   // From an entry's writing in another region to its rows being here, by both regions' clocks.
   void ObserveReplication(core::Incarnation from, core::Duration latency);
   void ObserveFlush(double seconds, bool ok);  // from any thread
+  // May be called from any thread, because the stuck loop is the one that calls Update.
+  void SetLoopStuck(bool is_stuck);
 
  private:
   // A metric with at most one label more than `region`, made when first used.
@@ -86,6 +89,8 @@ class RegionMetrics {
   prometheus::Histogram* turn_seconds_;
   prometheus::Histogram* flush_seconds_;
   prometheus::Counter* flushes_failed_;
+  prometheus::Gauge* accepts_writes_;
+  std::map<std::string_view, prometheus::Gauge*> problems_;  // By cause. Fixed after construction.
 };
 
 }  // namespace homeport::router

@@ -11,6 +11,36 @@ groups:
       - alert: EntryHeldNowhere
         expr: homeport_queue_held_nowhere > 0
         annotations: {summary: "{{ $labels.region }}: {{ $value }} committed entries are on no replica"}
+  - name: after_15_seconds
+    rules:
+      - alert: NoQuorum
+        expr: homeport_region_problem{cause="no_quorum"} == 1
+        for: 15s
+        annotations: {summary: "{{ $labels.region }} commits nothing: fewer than 2 of 3 replicas confirm its writes"}
+      - alert: ReplicasFull
+        expr: homeport_region_problem{cause="replicas_full"} == 1
+        for: 15s
+        annotations: {summary: "{{ $labels.region }} commits nothing: the disks of its replicas are full"}
+      - alert: StoreFailing
+        expr: homeport_region_problem{cause="store_failing"} == 1
+        for: 15s
+        annotations: {summary: "{{ $labels.region }} cannot write its row store: the disk is full or failing"}
+      - alert: RelayLogFull
+        expr: homeport_region_problem{cause="relay_log_full"} == 1
+        for: 15s
+        annotations: {summary: "{{ $labels.region }} applies no writes of other regions: the relay log's disk is full"}
+      - alert: LeaseLost
+        expr: homeport_region_problem{cause="lease_lost"} == 1
+        for: 15s
+        annotations: {summary: "{{ $labels.region }} refuses all writes: it does not hold its lease"}
+      - alert: LoopStuck
+        expr: homeport_region_problem{cause="loop_stuck"} == 1
+        for: 15s
+        annotations: {summary: "{{ $labels.region }} serves nothing: its event loop is stuck"}
+      - alert: ClockFault
+        expr: homeport_region_problem{cause="clock"} == 1
+        for: 15s
+        annotations: {summary: "{{ $labels.region }} has seen a wall clock jump or disagree, and delays the deletion of old data"}
   - name: after_a_minute
     rules:
       - alert: NoAnswer
@@ -24,7 +54,7 @@ groups:
       - alert: NoWrites
         expr: homeport_region_accepts_writes == 0
         for: 1m
-        annotations: {summary: "{{ $labels.region }} refuses all writes: it does not hold its lease"}
+        annotations: {summary: "{{ $labels.region }} cannot commit or apply writes; homeport status gives the cause"}
       - alert: RegionBehind
         expr: homeport_region_lag_seconds > 30
         for: 1m

@@ -22,6 +22,8 @@ using core::Status;
 namespace {
 
 constexpr uint64_t kRetryAfterMs = 20;  // of a refused Submit
+// A replica is silent once this many probes in a row are unanswered. The last one was just sent.
+constexpr int kSilentAfterProbes = 4;
 
 // Payloads that wait for a flush: a batch to be. `body` grows by the one copy a payload sees.
 struct PendingBatch {
@@ -44,6 +46,7 @@ struct Writer::Impl {
     for (size_t r = 0; r < 3 * grant.groups.size(); ++r) {
       replicas.emplace_back(options, r, r / 3 == choice.current());
     }
+    unanswered_probes.resize(replicas.size());
   }
 
   // ---- requests
@@ -84,6 +87,10 @@ struct Writer::Impl {
   bool IsForUs(size_t replica, StreamId stream, WriterEpoch epoch, DiskId disk) const {
     return stream == options.stream && epoch == grant.epoch &&
            disk == grant.groups[replica / 3].disks[replica % 3];
+  }
+  void Heard(size_t replica) {
+    choice.Heard(now, replica);
+    unanswered_probes[replica] = 0;
   }
   void OnAnswer(size_t replica, FenceAnswer& answer);
   void OnAnswer(size_t replica, const Fenced& fenced);
@@ -136,6 +143,7 @@ struct Writer::Impl {
   uint64_t window_bytes = 0;
 
   std::optional<Instant> look_at;
+  std::vector<int> unanswered_probes;  // For each replica, since its last response.
 
   uint64_t switches = 0;
   uint64_t switches_before_open = 0;
@@ -182,7 +190,7 @@ void Writer::Impl::On(AnswerReceived& received) {
 
 void Writer::Impl::OnAnswer(size_t replica, FenceAnswer& answer) {
   if (!IsForUs(replica, answer.stream, answer.epoch, answer.disk)) return;
-  choice.Heard(now, replica);
+  Heard(replica);
   if (phase == WriterPhase::kFencing) takeover.Add(replica, std::move(answer));
 }
 
@@ -198,7 +206,7 @@ void Writer::Impl::OnAnswer(size_t replica, const Stored& stored) {
       !IsForUs(replica, stored.stream, stored.epoch, stored.disk)) {
     return;
   }
-  choice.Heard(now, replica);
+  Heard(replica);
   replicas[replica].OnStored(now, stored, &log);
 }
 
@@ -207,7 +215,7 @@ void Writer::Impl::OnAnswer(size_t replica, const Refused& refused) {
       !IsForUs(replica, refused.stream, refused.epoch, refused.disk)) {
     return;
   }
-  choice.Heard(now, replica);
+  Heard(replica);
   replicas[replica].OnRefused(now);
 }
 
@@ -408,7 +416,10 @@ void Writer::Impl::LookForNewerWriter() {
   const bool first = !look_at;
   look_at = now + options.look_after;
   if (first) return;
-  for (size_t r = 0; r < replicas.size(); ++r) SendProbe(r);
+  for (size_t r = 0; r < replicas.size(); ++r) {
+    SendProbe(r);
+    unanswered_probes[r] = std::min(unanswered_probes[r] + 1, kSilentAfterProbes);
+  }
 }
 
 // Committed batches stay, within bounds, for a replica of their group that is behind.
@@ -523,6 +534,15 @@ WriterStatus Writer::Status() const {
       const size_t r = static_cast<size_t>(&replica - w.replicas.data());
       if (replica.takes_entries() && !(stored & replica.bit()))
         status.waiting_for.push_back(slot(r));
+    }
+  }
+  std::vector<int> answering(w.grant.groups.size());
+  status.has_quorum = false;
+  for (size_t r = 0; r < w.replicas.size(); ++r) {
+    if (w.unanswered_probes[r] == kSilentAfterProbes) {
+      status.silent.push_back(slot(r));
+    } else if (++answering[r / 3] == 2 && w.grant.groups[r / 3].state == GroupState::kActive) {
+      status.has_quorum = true;
     }
   }
   status.refused_full = w.Refusing() != 0;

@@ -116,6 +116,8 @@ struct WriterStatus {
   uint64_t switches_before_open = 0;     // of them
   uint64_t returns = 0;                  // to the preferred group
   uint64_t late_commits = 0;             // batches durable in a group that was left meanwhile
+  std::vector<ReplicaSlot> silent = {};  // Replicas that have not answered the last three probes.
+  bool has_quorum = true;  // Some group that takes entries has two replicas that are not silent.
 };
 
 class Writer {

@@ -55,6 +55,13 @@ ClientOptions MakerOptions(const HttpFrontOptions& options) {
   return maker;
 }
 
+void AddWhyGatewayIsSilent(const HttpFrontOptions& options, ResponseBody* body) {
+  auto* status = std::get_if<Status>(body);
+  if (status == nullptr || status->code() != core::Code::kUnavailable) return;
+  const std::string why = options.why_gateway_is_silent ? options.why_gateway_is_silent() : "";
+  if (!why.empty()) *status = Status::Unavailable(status->message() + " (" + why + ")");
+}
+
 ForwarderOptions ForwarderOptionsOf(const core::ClusterConfig& config, Incarnation self) {
   ForwarderOptions options;
   options.self = self;
@@ -213,7 +220,8 @@ void FrontHub::CarryOut() {
       }
     }
     if (output_.answered.empty() && output_.sends.empty()) return;
-    for (const auto& answer : std::exchange(output_.answered, {})) {
+    for (auto& answer : std::exchange(output_.answered, {})) {
+      AddWhyGatewayIsSilent(options, &answer.body);
       const auto waiting = answered_.extract(answer.number);
       if (!waiting.empty()) waiting.mapped()(answer.body, answer.forwarded_to);
     }

@@ -5,6 +5,7 @@
 // what in upstream.h. Everything a client can make us keep is bounded.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -23,6 +24,9 @@ struct HttpFrontOptions {
   std::string gateway;  // endpoint of the region's gateway, or of a door to it
   std::shared_ptr<prometheus::Registry> registry;
   size_t connections_max = 100000;
+  // Optional. Returns why the gateway cannot answer at present, or an empty string. It is called
+  // on the frontend's thread.
+  std::function<std::string()> why_gateway_is_silent = {};
 };
 
 class HttpFront {

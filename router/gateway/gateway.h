@@ -75,6 +75,10 @@ class RegionView {
   virtual core::Duration SilenceOf(core::Incarnation region, core::Instant now) const = 0;
   // kUnavailable: not now, and why. As of the moment that it is asked.
   virtual core::Status AcceptsWrites() const { return {}; }
+  // Returns what needs an operator, given the result of Status().
+  virtual std::vector<RegionReport::Problem> Problems(const replicator::RegionStatus&) const {
+    return {};
+  }
 };
 
 struct GatewayOutput {

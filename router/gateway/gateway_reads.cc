@@ -138,6 +138,10 @@ RegionReport Gateway::Impl::Report() const {
   report.pid = options.pid;
   report.ready = region->ready();
   report.writes_refused = region->AcceptsWrites().message();
+  report.problems = region->Problems(status);
+  if (!report.problems.empty() && report.problems.front().stops_writes) {
+    report.writes_refused = report.problems.front().detail;
+  }
   report.states = states.all();
   report.takeovers = states.takeovers();
   return report;

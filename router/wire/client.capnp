@@ -210,7 +210,10 @@ struct Status {
   writesRefused @7 :Text;      # why; empty: they are accepted
   takeovers @8 :Data;          # the Takeovers that it knows
   tails @9 :List(Tail);        # of dead regions, whose heir it is
+  problems @10 :List(Problem);
 }
+# A condition that needs an operator. docs/monitoring.md lists the causes.
+struct Problem { cause @0 :Text; detail @1 :Text; stopsWrites @2 :Bool; }
 # What a dead region had beyond its cut: up to where its heir has read it, and where it ends; 0: not known.
 struct Tail { stream @0 :UInt64; reconciled @1 :UInt64; committed @2 :UInt64; }
 struct QueueGroup {

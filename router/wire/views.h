@@ -132,6 +132,14 @@ struct RegionReport {
     uint64_t committed = 0;   // its end; 0: its replicas did not answer
   };
   std::vector<Tail> tails = {};
+  // A condition that needs an operator. docs/monitoring.md lists the causes.
+  struct Problem {
+    std::string cause;  // A fixed word, such as "no_quorum".
+    std::string detail;
+    bool stops_writes = false;
+    bool operator==(const Problem&) const = default;
+  };
+  std::vector<Problem> problems = {};  // Those that stop writes come first.
 };
 // A page of the journal; more: the next one begins after its last record.
 struct JournalPage {

@@ -190,6 +190,10 @@ Status ReadReport(wire::Status::Reader from, ResponseBody* to) {
     report.tails.push_back(
         {StreamId::FromValue(tail.getStream()), tail.getReconciled(), tail.getCommitted()});
   }
+  for (const auto problem : from.getProblems()) {
+    report.problems.push_back(
+        {String(problem.getCause()), String(problem.getDetail()), problem.getStopsWrites()});
+  }
   if (from.hasTakeovers()) {
     auto takeovers = core::DecodeTakeovers(core::View(from.getTakeovers()));
     if (!takeovers.has_value()) return Status::BadRequest("takeovers that are none");

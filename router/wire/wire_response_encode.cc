@@ -219,6 +219,12 @@ void Fill(wire::Response::Builder to, const RegionReport& from) {
   status.setReady(from.ready);
   status.setPid(from.pid);
   status.setWritesRefused(Text(from.writes_refused));
+  auto problems = status.initProblems(static_cast<unsigned>(from.problems.size()));
+  for (unsigned i = 0; i < problems.size(); ++i) {
+    problems[i].setCause(Text(from.problems[i].cause));
+    problems[i].setDetail(Text(from.problems[i].detail));
+    problems[i].setStopsWrites(from.problems[i].stops_writes);
+  }
   auto tails = status.initTails(static_cast<unsigned>(from.tails.size()));
   for (unsigned i = 0; i < tails.size(); ++i) {
     tails[i].setStream(from.tails[i].stream.value());

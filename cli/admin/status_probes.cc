@@ -1,0 +1,155 @@
+#include "cli/admin/status_probes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+
+#include "cli/common/http_get.h"
+#include "cli/common/region_orders.h"
+
+namespace homeport::cli {
+namespace {
+
+using router::RegionReport;
+
+constexpr std::chrono::milliseconds kProbeTimeout{1000};
+constexpr std::chrono::seconds kRegionTimeout{3};
+
+ReplicaProbe Probe(const core::ReplicaConfig& replica) {
+  const auto answer = HttpGet(replica.http, "/readyz", kProbeTimeout);
+  if (!answer.ok()) return {false, answer.status().message()};
+  return {answer->code == 200,
+          answer->code == 200 ? "" : answer->body.substr(0, answer->body.find('\n'))};
+}
+
+// A daemon that must not serve opens no gateway, but says at /readyz why, and what to do.
+// Its code does not tell: it is ready to give its tail out.
+std::string ReadinessOf(const core::RegionConfig& region) {
+  const auto answer = HttpGet(region.http, "/readyz", kProbeTimeout);
+  if (!answer.ok() || answer->body == "ok\n") return "";
+  return answer->body.substr(0, answer->body.find('\n'));
+}
+
+void MarkUnusedReplicas(router::Client& client, const core::RegionConfig& region,
+                        RegionProbe* probe) {
+  if (region.replicas.size() == 3 || std::ranges::all_of(probe->replicas, &ReplicaProbe::up))
+    return;
+  const auto used = client.QueueGroupsOf(region.name);
+  if (!used.ok()) return;
+  for (size_t i = 0; i < region.replicas.size(); ++i) {
+    probe->replicas[i].is_in_use = std::ranges::any_of(
+        used->groups, [&](const auto& group) { return group.id == region.replicas[i].group; });
+  }
+}
+
+// The highest committed position of each stream that any region tells of.
+std::map<uint64_t, uint64_t> CommittedOf(const std::vector<RegionProbe>& probes) {
+  std::map<uint64_t, uint64_t> committed;
+  for (const RegionProbe& probe : probes) {
+    if (!probe.report) continue;
+    for (const auto& stream : probe.report->streams) {
+      uint64_t& highest = committed[stream.stream.value()];
+      highest = std::max(highest, stream.committed);
+    }
+  }
+  return committed;
+}
+
+}  // namespace
+
+// The takeovers that any region knows.
+core::Takeovers TakeoversOf(const std::vector<RegionProbe>& probes) {
+  core::Takeovers most;
+  for (const RegionProbe& probe : probes) {
+    if (probe.report && probe.report->takeovers.count() > most.count()) {
+      most = probe.report->takeovers;
+    }
+  }
+  return most;
+}
+
+std::vector<Lag> LagsOf(const ClusterConfig& config, const std::vector<RegionProbe>& probes) {
+  const auto committed = CommittedOf(probes);
+  const core::Takeovers takeovers = TakeoversOf(probes);
+  std::map<std::pair<size_t, size_t>, Lag> lags;  // (at, of), by place in the configuration
+  for (size_t at = 0; at < probes.size(); ++at) {
+    if (!probes[at].report) continue;
+    for (const auto& stream : probes[at].report->streams) {
+      const auto* home = config.FindRegion(stream.stream.incarnation());
+      if (home == nullptr || home->name == config.regions[at].name) continue;
+      if (takeovers.IsDead(home->incarnation)) continue;
+      Lag& lag = lags[{at, home - config.regions.data()}];
+      lag.at = config.regions[at].name;
+      lag.of = home->name;
+      const uint64_t behind = committed.at(stream.stream.value()) - stream.applied;
+      lag.committed += committed.at(stream.stream.value());
+      lag.entries += behind;
+      if (behind > 0 && stream.applied_written_at_ms > 0) {
+        lag.seconds = std::max(lag.seconds,
+                               static_cast<double>(NowMs() - stream.applied_written_at_ms) / 1000);
+      }
+      const bool never = stream.heard_ms_ago < 0 || lag.heard_ms_ago < 0;
+      lag.heard_ms_ago = never ? -1 : std::max(lag.heard_ms_ago, stream.heard_ms_ago);
+    }
+  }
+  std::vector<Lag> list;
+  for (auto& [pair, lag] : lags) list.push_back(std::move(lag));
+  return list;
+}
+
+TailLook LookAtTail(const std::vector<RegionProbe>& probes, core::Incarnation dead) {
+  TailLook look;
+  for (const RegionProbe& probe : probes) {
+    if (!probe.report) continue;
+    for (const RegionReport::Tail& tail : probe.report->tails) {
+      if (tail.stream.incarnation() != dead) continue;
+      look.told = true;
+      look.known = tail.committed > 0;
+      if (!look.known) return look;
+      look.left += tail.committed - std::min(tail.reconciled, tail.committed);
+    }
+  }
+  return look;
+}
+
+std::string NameOf(const ClusterConfig& config, core::Incarnation incarnation) {
+  const core::RegionConfig* region = config.FindRegion(incarnation);
+  return region != nullptr ? region->name : std::to_string(incarnation.value());
+}
+
+// What operators ordered, as all regions that answer know it together.
+std::vector<core::RegionState> OrdersOf(const std::vector<RegionProbe>& probes) {
+  std::vector<core::RegionState> states;
+  for (const RegionProbe& probe : probes) {
+    if (!probe.report) continue;
+    for (const core::RegionState& state : probe.report->states) core::MergeState(state, &states);
+  }
+  return states;
+}
+
+// Each region is given a few seconds: a dead one must not hold up the rest.
+std::vector<RegionProbe> ProbeAll(const Globals& globals, const ClusterConfig& config) {
+  const auto connection = ConnectCluster(globals, kRegionTimeout);
+  std::vector<RegionProbe> probes;
+  for (const core::RegionConfig& region : config.regions) {
+    RegionProbe& probe = probes.emplace_back();
+    for (const core::ReplicaConfig& replica : region.replicas) {
+      probe.replicas.push_back(Probe(replica));
+    }
+    auto report = connection.ok() ? connection->client->ReportOf(region.name) : connection.status();
+    if (report.ok()) {
+      probe.report = std::move(report).value();
+      MarkUnusedReplicas(*connection->client, region, &probe);
+    } else {
+      probe.readiness = ReadinessOf(region);
+      probe.why_not = probe.readiness.empty()
+                          ? report.status().message()
+                          : "its gateway does not answer, and its daemon says: " + probe.readiness;
+    }
+  }
+  return probes;
+}
+
+}  // namespace homeport::cli

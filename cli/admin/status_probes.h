@@ -1,0 +1,54 @@
+// Asks every region and replica of a cluster for its state, on behalf of `homeport status`.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/common/verbs.h"
+#include "core/messaging/model/operations.h"
+
+namespace homeport::cli {
+
+struct ReplicaProbe {
+  bool up = false;
+  std::string why_not;
+  bool is_in_use = true;  // False if its group is configured, but retired or not yet added.
+};
+struct RegionProbe {
+  std::optional<router::RegionReport> report;
+  std::string why_not;    // when there is no report
+  std::string readiness;  // If there is no report: the first line of its /readyz, if it has one.
+  std::vector<ReplicaProbe> replicas;
+};
+struct Lag {
+  std::string at;
+  std::string of;
+  uint64_t committed = 0;    // of all shards together
+  uint64_t entries = 0;      // of them not applied
+  double seconds = 0;        // age of the newest entry applied, while there are newer ones
+  int64_t heard_ms_ago = 0;  // longest silence of its streams; -1: never heard
+};
+
+// What a dead region had beyond its cuts.
+struct TailLook {
+  bool told = false;   // by its heir
+  bool known = false;  // its disks give it out
+  uint64_t left = 0;   // entries that its heir has not read
+};
+
+// Returns one probe for each region, in the order of the configuration.
+std::vector<RegionProbe> ProbeAll(const Globals& globals, const ClusterConfig& config);
+
+// Returns the longest history of failovers that any region knows.
+core::Takeovers TakeoversOf(const std::vector<RegionProbe>& probes);
+// Returns the lag of each region that answers behind each other region that has not failed.
+std::vector<Lag> LagsOf(const ClusterConfig& config, const std::vector<RegionProbe>& probes);
+// Returns how far the successor of region `dead` has read the entries that only `dead` had.
+TailLook LookAtTail(const std::vector<RegionProbe>& probes, core::Incarnation dead);
+// Returns the blocks and drains that any region knows.
+std::vector<core::RegionState> OrdersOf(const std::vector<RegionProbe>& probes);
+// Returns the region's name, or its number if the configuration lacks it.
+std::string NameOf(const ClusterConfig& config, core::Incarnation incarnation);
+
+}  // namespace homeport::cli
