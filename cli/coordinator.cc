@@ -26,14 +26,15 @@ Status ServeCoordinator(core::Context& context, const core::ClusterConfig& confi
     core::LogInfo("formatted", {{"dir", dir}});
   }
   const auto registry = std::make_shared<prometheus::Registry>();
-  ASSIGN_OR_RETURN(const auto server, coordination::CoordinationServer::Open(
-                                          context, {.dir = dir,
-                                                    .endpoint = config.coordination.endpoints[0],
-                                                    .cluster = config.cluster,
-                                                    .registry = registry}));
+  ASSIGN_OR_RETURN(const auto server,
+                   coordination::CoordinationServer::Open(
+                       context, {.dir = dir,
+                                 .endpoint = config.coordination.ListenEndpoint(),
+                                 .cluster = config.cluster,
+                                 .registry = registry}));
   ASSIGN_OR_RETURN(const auto http,
                    core::HttpServer::Start(
-                       config.coordination.http, registry, [] { return core::Health{}; },
+                       config.coordination.ListenHttp(), registry, [] { return core::Health{}; },
                        [] { return core::Health{}; }));
   return server->Run(stop);
 }

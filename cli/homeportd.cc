@@ -103,7 +103,7 @@ Result<std::unique_ptr<ReplicaHost>> ReplicaHost::Start(const core::ClusterConfi
   quorum_queue::ReplicaServerOptions options;
   options.dir =
       fmt::format("{}/replica-{}", config.DirectoryOf(region), region.NumberOfReplica(index));
-  options.endpoint = region.replicas[index].endpoint;
+  options.endpoint = region.replicas[index].ListenEndpoint();
   options.expected.cluster = config.cluster;
   options.expected.region = region.DirectoryName();
   options.expected.incarnation = region.incarnation;
@@ -129,8 +129,8 @@ Result<std::unique_ptr<ReplicaHost>> ReplicaHost::Start(const core::ClusterConfi
   ASSIGN_OR_RETURN(host->server_, quorum_queue::ReplicaServer::Open(options));
   ASSIGN_OR_RETURN(host->http_,
                    core::HttpServer::Start(
-                       region.replicas[index].http, options.registry, [] { return core::Health{}; },
-                       [raw = host.get()] { return raw->Ready(); }));
+                       region.replicas[index].ListenHttp(), options.registry,
+                       [] { return core::Health{}; }, [raw = host.get()] { return raw->Ready(); }));
   host->thread_ = std::thread([raw = host.get()] { raw->Run(); });
   return host;
 }

@@ -1,17 +1,18 @@
 #include "cli/failover/dead_region.h"
 
 #include <fmt/format.h>
+#include <sys/time.h>
+#include <unistd.h>
 
 #include <algorithm>
-#include <boost/asio/connect.hpp>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
+#include <cerrno>
 #include <utility>
 
 #include "cli/queue/queue.h"
 #include "coordination/registry/registry.h"
 #include "core/io/clock.h"
 #include "core/io/files.h"
+#include "core/io/socket_address.h"
 
 namespace homeport::cli {
 namespace {
@@ -24,7 +25,16 @@ using quorum_queue::ReplicaSlot;
 using quorum_queue::StatusAnswer;
 
 constexpr std::chrono::milliseconds kConnectWithin{500};
-constexpr std::string_view kTcp = "tcp://";
+
+bool RefusesConnections(const core::SocketAddress& address) {
+  const int fd = ::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return false;
+  const timeval timeout = {0, std::chrono::microseconds(kConnectWithin).count()};
+  ::setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);  // It limits connect, too.
+  const bool refuses = ::connect(fd, address.raw(), address.size) != 0 && errno == ECONNREFUSED;
+  ::close(fd);
+  return refuses;
+}
 
 // Those that take part: what an old copy, or a disk that is being restored, says does not count.
 using Serving = std::map<ReplicaSlot, StatusAnswer>;
@@ -77,20 +87,10 @@ class BorrowedGrants final : public quorum_queue::GrantStore {
 }  // namespace
 
 bool NobodyListens(const std::string& endpoint) {
-  using boost::asio::ip::tcp;
-  const size_t colon = endpoint.rfind(':');
-  if (!endpoint.starts_with(kTcp) || colon < kTcp.size()) return false;
-  boost::asio::io_context io;
-  boost::system::error_code failed;
-  const auto found = tcp::resolver(io).resolve(endpoint.substr(kTcp.size(), colon - kTcp.size()),
-                                               endpoint.substr(colon + 1), failed);
-  if (failed) return false;
-  tcp::socket socket(io);
-  boost::asio::async_connect(
-      socket, found,
-      [&](const boost::system::error_code& end, const tcp::endpoint&) { failed = end; });
-  io.run_for(kConnectWithin);
-  return failed == boost::asio::error::connection_refused;
+  const auto where = core::SplitEndpoint(endpoint);
+  if (!where) return false;
+  const core::Resolved found = core::ResolveWithin(*where, kConnectWithin);
+  return found.ok() && std::ranges::all_of(*found, RefusesConnections);
 }
 
 Result<DeadRegion> AskItsReplicas(core::Context& context, const core::RegionConfig& region,

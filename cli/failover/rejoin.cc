@@ -78,6 +78,10 @@ Result<Lives> PlanLives(const ClusterConfig& config, const RegionConfig& dead) {
   std::swap(lives.former.gateway, lives.next.gateway);
   std::swap(lives.former.http, lives.next.http);
   std::swap(lives.former.api, lives.next.api);
+  std::swap(lives.former.gateway_listen, lives.next.gateway_listen);
+  std::swap(lives.former.http_listen, lives.next.http_listen);
+  std::swap(lives.former.api_listen, lives.next.api_listen);
+  std::swap(lives.former.api_url, lives.next.api_url);
   lives.next.directory = NameOfLife(config, dead.name, number);
   return lives;
 }

@@ -79,6 +79,8 @@ Result<ReplicaConfig> ReadReplica(const toml::table& table, const std::string& f
   ReplicaConfig replica;
   replica.endpoint = reader.Text("endpoint", kEndpointExpected, IsEndpoint);
   replica.http = reader.Text("http", kHttpExpected, IsHostPort);
+  replica.listen = reader.OptionalText("listen", kEndpointExpected, IsEndpoint);
+  replica.http_listen = reader.OptionalText("http_listen", kHttpExpected, IsHostPort);
   replica.zone = reader.Text("zone", "a zone name of [a-z0-9-]{1,16}", IsRegionName);
   if (reader.Has("group")) {
     replica.group = static_cast<uint8_t>(reader.Integer(
@@ -128,6 +130,15 @@ Result<RegionConfig> ReadRegion(const toml::table& table, const std::string& fil
   region.gateway = reader.Text("gateway", kEndpointExpected, IsEndpoint);
   region.http = reader.Text("http", kHttpExpected, IsHostPort);
   if (reader.Has("api")) region.api = reader.Text("api", kHttpExpected, IsHostPort);
+  region.gateway_listen = reader.OptionalText("gateway_listen", kEndpointExpected, IsEndpoint);
+  region.http_listen = reader.OptionalText("http_listen", kHttpExpected, IsHostPort);
+  region.api_listen = reader.OptionalText("api_listen", kHttpExpected, IsHostPort);
+  region.api_url =
+      reader.OptionalText("api_url", "a URL like \"https://sh.chat.example\"", IsPublicUrl);
+  while (region.api_url.ends_with('/')) region.api_url.pop_back();
+  if (region.api.empty() && !region.api_listen.empty() && region.api_url.empty()) {
+    reader.Fail("api_listen", "api or api_url beside it, to tell clients", "neither");
+  }
   if (reader.Has("directory")) {
     region.directory = reader.Text("directory", "a name of [a-z0-9-]{1,16}", IsRegionName);
   }
@@ -359,6 +370,8 @@ Result<CoordinationConfig> ReadCoordination(const toml::table& table, const std:
       reader.Texts("endpoints", 1, 1, "an array of one string like \"tcp://127.0.0.1:7100\"",
                    IsReachableEndpoint);
   config.http = reader.Text("http", kHttpExpected, IsHostPort);
+  config.listen = reader.OptionalText("listen", kEndpointExpected, IsEndpoint);
+  config.http_listen = reader.OptionalText("http_listen", kHttpExpected, IsHostPort);
   RETURN_IF_ERROR(reader.Finish());
   RETURN_IF_ERROR(uniqueness->Add("host and port", std::string(WithoutTcp(config.endpoints[0])),
                                   reader.Path("endpoints")));
@@ -463,6 +476,10 @@ Result<ClusterConfig> ReadCluster(const toml::table& table, const std::string& f
   return config;
 }
 
+std::string FormatIfSet(std::string_view key, const std::string& value) {
+  return value.empty() ? "" : fmt::format("{} = {}\n", key, Quoted(value));
+}
+
 std::string FormatCoordination(const CoordinationConfig& config) {
   if (config.kind == CoordinationKind::kNone) return "";
   std::string endpoints;
@@ -472,6 +489,7 @@ std::string FormatCoordination(const CoordinationConfig& config) {
   std::string text = fmt::format("\n[coordination]\nkind = {}\nendpoints = [{}]\n",
                                  Quoted(KindName(config.kind)), endpoints);
   if (!config.http.empty()) text += fmt::format("http = {}\n", Quoted(config.http));
+  text += FormatIfSet("listen", config.listen) + FormatIfSet("http_listen", config.http_listen);
   if (config.fence != Fence::kOperator) {
     text += fmt::format("fence = {}\nlease_seconds = {}\n", Quoted(FenceName(config.fence)),
                         config.lease_seconds);
@@ -580,12 +598,17 @@ std::string FormatClusterConfig(const ClusterConfig& config) {
                         Quoted(region.name), region.incarnation.value(), Quoted(region.gateway),
                         Quoted(region.http));
     if (!region.api.empty()) text += fmt::format("api = {}\n", Quoted(region.api));
+    text += FormatIfSet("gateway_listen", region.gateway_listen) +
+            FormatIfSet("http_listen", region.http_listen) +
+            FormatIfSet("api_listen", region.api_listen) + FormatIfSet("api_url", region.api_url);
     if (!region.directory.empty()) {
       text += fmt::format("directory = {}\n", Quoted(region.directory));
     }
     for (const ReplicaConfig& replica : region.replicas) {
       text += fmt::format("\n[[region.replica]]\nendpoint = {}\nhttp = {}\nzone = {}\n",
                           Quoted(replica.endpoint), Quoted(replica.http), Quoted(replica.zone));
+      text +=
+          FormatIfSet("listen", replica.listen) + FormatIfSet("http_listen", replica.http_listen);
       if (replica.group != 1) text += fmt::format("group = {}\n", replica.group);
     }
   }

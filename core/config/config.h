@@ -22,6 +22,12 @@ struct ReplicaConfig {
   std::string http;      // "127.0.0.1:7111": /metrics, /healthz, /readyz
   std::string zone;      // "a", "b", "c"
   uint8_t group = 1;     // of the queue; three replicas each
+  // The addresses to listen on, if they differ from `endpoint` and `http`, which others connect to.
+  std::string listen = {};
+  std::string http_listen = {};
+
+  const std::string& ListenEndpoint() const { return listen.empty() ? endpoint : listen; }
+  const std::string& ListenHttp() const { return http_listen.empty() ? http : http_listen; }
 };
 
 struct RegionConfig {
@@ -33,6 +39,18 @@ struct RegionConfig {
   std::string directory;  // under the cluster's data; empty: as its name. docs/return.md
   // Three per group, groups ascending; in a group the three slots.
   std::vector<ReplicaConfig> replicas = std::vector<ReplicaConfig>(3);
+  // The addresses to listen on, if they differ from `gateway`, `http` and `api`, which others
+  // connect to.
+  std::string gateway_listen = {};
+  std::string http_listen = {};
+  std::string api_listen = {};
+  std::string api_url = {};  // The API's public URL, without a trailing slash. Empty: http://<api>.
+
+  const std::string& ListenGateway() const {
+    return gateway_listen.empty() ? gateway : gateway_listen;
+  }
+  const std::string& ListenHttp() const { return http_listen.empty() ? http : http_listen; }
+  const std::string& ListenApi() const { return api_listen.empty() ? api : api_listen; }
 
   // Replicas are numbered from 1, three to a group: those of group 2 are 4, 5 and 6. A number names
   // a directory (replica-4), and stays when other groups come and go.
@@ -70,6 +88,12 @@ struct CoordinationConfig {
   // kLease: a region that has had no lease for so long is taken over; 0: by an operator only.
   uint32_t failover_seconds = 0;
   uint32_t failover_max_missing = 0;  // but not by an heir that knows of more entries that it lacks
+  // Embedded only: the addresses to listen on, if they differ from `endpoints` and `http`.
+  std::string listen = {};
+  std::string http_listen = {};
+
+  const std::string& ListenEndpoint() const { return listen.empty() ? endpoints.at(0) : listen; }
+  const std::string& ListenHttp() const { return http_listen.empty() ? http : http_listen; }
   bool operator==(const CoordinationConfig&) const = default;
 };
 std::string_view KindName(CoordinationKind kind);  // "none", "embedded", "etcd"

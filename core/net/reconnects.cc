@@ -12,13 +12,13 @@
 
 namespace homeport::core {
 
-std::unique_ptr<Reconnects> Reconnects::Watch(Context& context, const DealerSocket& socket) {
+std::unique_ptr<Reconnects> Reconnects::Watch(Context&, const DealerSocket& socket) {
   static std::atomic<uint64_t> next = 0;
   const std::string endpoint = fmt::format("inproc://reconnects-{}", next++);
   CHECK(zmq_socket_monitor(socket.raw(), endpoint.c_str(),
                            ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED) == 0,
         "a socket is watched once, under a name of its own", zmq_strerror(zmq_errno()));
-  void* raw = zmq_socket(context.raw(), ZMQ_PAIR);
+  void* raw = zmq_socket(socket.context().raw(), ZMQ_PAIR);
   // With a limit ZeroMQ's thread would stand still at it, for all sockets, until the next Take.
   const int unlimited = 0;
   CHECK(raw != nullptr && zmq_setsockopt(raw, ZMQ_RCVHWM, &unlimited, sizeof unlimited) == 0 &&

@@ -10,6 +10,7 @@
 #include <chrono>
 #include <cstring>
 
+#include "core/net/dealer_connection.h"
 #include "core/net/listen_address.h"
 
 namespace homeport::core {
@@ -201,7 +202,7 @@ Result<std::unique_ptr<RouterSocket>> RouterSocket::Bind(Context& context,
                                                          uint64_t frame_bytes_max,
                                                          int queued_messages_max) {
   // ZeroMQ binds to addresses of interfaces, not to host names.
-  ASSIGN_OR_RETURN(const sockaddr_in address, ListenAddress(endpoint));
+  ASSIGN_OR_RETURN(const SocketAddress address, ListenAddress(endpoint));
   std::unique_ptr<RouterSocket> socket(new RouterSocket(NewSocket(context, ZMQ_ROUTER), endpoint));
   void* raw = socket->raw_;
   SetCommon(raw, frame_bytes_max);
@@ -209,6 +210,7 @@ Result<std::unique_ptr<RouterSocket>> RouterSocket::Bind(Context& context,
   Set(raw, ZMQ_ROUTER_MANDATORY, 1);
   Set(raw, ZMQ_ROUTER_HANDOVER, 1);  // who has an identity of its own may come again at once
   Set(raw, ZMQ_BACKLOG, 1024);
+  Set(raw, ZMQ_IPV6, address.family() == AF_INET6 ? 1 : 0);
   if (zmq_bind(raw, EndpointOf(address).c_str()) != 0) return CannotListen(endpoint, zmq_errno());
   char bound[256];
   size_t size = sizeof bound;
@@ -254,25 +256,39 @@ Result<std::unique_ptr<DealerSocket>> DealerSocket::Connect(Context& context,
                                                             uint64_t frame_bytes_max,
                                                             WhenDown when_down,
                                                             const PeerId& identity) {
-  std::unique_ptr<DealerSocket> socket(new DealerSocket(NewSocket(context, ZMQ_DEALER)));
+  std::unique_ptr<DealerSocket> socket(
+      new DealerSocket(std::make_unique<DealerConnection>(context, endpoint)));
   void* raw = socket->raw_;
   SetCommon(raw, frame_bytes_max);
   Set(raw, ZMQ_RECONNECT_IVL, 20);
   Set(raw, ZMQ_RECONNECT_IVL_MAX, 500);
   Set(raw, ZMQ_CONNECT_TIMEOUT, 3000);
+  // TCP notices neither a peer that hangs nor a proxy that has forgotten the connection.
+  Set(raw, ZMQ_HANDSHAKE_IVL, 10000);
+  Set(raw, ZMQ_HEARTBEAT_IVL, 5000);
+  Set(raw, ZMQ_HEARTBEAT_TIMEOUT, 10000);
+  // Without a domain, libzmq takes any server that does not speak ZMTP for a peer of version 1.0,
+  // which has no heartbeats.
+  constexpr std::string_view kDomain = "homeport";
+  CHECK(zmq_setsockopt(raw, ZMQ_ZAP_DOMAIN, kDomain.data(), kDomain.size()) == 0,
+        "the domain is short");
   Set(raw, ZMQ_IMMEDIATE, when_down == WhenDown::kDrop ? 1 : 0);
   if (!identity.empty()) {
     CHECK(zmq_setsockopt(raw, ZMQ_ROUTING_ID, identity.data(), identity.size()) == 0,
           "an identity is short and does not begin with a zero");
   }
-  if (zmq_connect(raw, endpoint.c_str()) != 0) {
-    return Status::BadRequest(fmt::format("cannot connect to \"{}\": {}; expected tcp://HOST:PORT",
-                                          endpoint, zmq_strerror(zmq_errno())));
-  }
+  RETURN_IF_ERROR(socket->connection_->Begin(raw));
   return socket;
 }
 
-DealerSocket::DealerSocket(void* raw) : raw_(raw), pollable_{raw, DescriptorOf(raw)} {}
+DealerSocket::DealerSocket(std::unique_ptr<DealerConnection> connection)
+    : connection_(std::move(connection)),
+      raw_(NewSocket(connection_->context(), ZMQ_DEALER)),
+      pollable_{raw_, DescriptorOf(raw_)} {}
+
+Context& DealerSocket::context() const {
+  return connection_->context();
+}
 
 DealerSocket::~DealerSocket() {
   zmq_close(raw_);
@@ -284,6 +300,7 @@ bool DealerSocket::Receive(Frames* frames) {
     auto first = std::make_unique<Message>();
     pollable_.may_have = ReceiveFrame(raw_, first.get());
     if (!pollable_.may_have) return false;
+    connection_->AfterReceive();
     const bool more = zmq_msg_more(&first->raw) != 0;
     frames->push_back(Share(std::move(first)));
     if (ReceiveRest(raw_, more, frames)) return true;
@@ -295,9 +312,11 @@ bool DealerSocket::Receive(Frames* frames) {
 bool DealerSocket::Send(Frames frames) {
   CheckFrameCount(frames);
   pollable_.may_have = true;
-  if (SendFrames(raw_, std::move(frames), false)) return true;
-  ++dropped_;
-  return false;
+  connection_->BeforeSend();
+  const bool sent = SendFrames(raw_, std::move(frames), false);
+  connection_->AfterSend(sent);
+  if (!sent) ++dropped_;
+  return sent;
 }
 
 int DealerSocket::fd() {

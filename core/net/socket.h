@@ -87,6 +87,8 @@ enum class WhenDown {
   kDrop,   // drops them: for servers, which ask again; a dead peer then holds no memory
 };
 
+class DealerConnection;
+
 class DealerSocket {
  public:
   // Connects in the background and again after every loss, for ever. `identity`: the PeerId that it
@@ -106,12 +108,15 @@ class DealerSocket {
   uint64_t dropped() const { return dropped_; }
   Pollable* pollable() { return &pollable_; }
   void* raw() const { return raw_; }
+  // Returns the context that the socket is in, which may be one of its own.
+  Context& context() const;
   // For other loops than Poller's: readable when something may have come. It tells of changes only:
   // after it was readable, and after each Send, Receive until there is none.
   int fd();
 
  private:
-  explicit DealerSocket(void* raw);
+  explicit DealerSocket(std::unique_ptr<DealerConnection> connection);
+  const std::unique_ptr<DealerConnection> connection_;
   void* raw_;
   Pollable pollable_;
   uint64_t dropped_ = 0;

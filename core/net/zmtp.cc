@@ -70,6 +70,12 @@ std::string_view ZmtpSession::Greeting() {
   return greeting;
 }
 
+std::string ZmtpSession::Ping() {
+  std::string ping;
+  AppendCommand("PING", std::string(2, '\0'), &ping);  // It has no time to live.
+  return ping;
+}
+
 void ZmtpSession::AppendHead(size_t frame_bytes, bool more_frames, std::string* out) {
   const char more = more_frames ? kMore : 0;
   if (frame_bytes < 256) {

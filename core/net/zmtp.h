@@ -52,6 +52,8 @@ class ZmtpSession {
 
   // What is said first, at once.
   static std::string_view Greeting();
+  // Returns a PING command. The peer must respond to it.
+  static std::string Ping();
   // Before each frame's bytes.
   static void AppendHead(size_t frame_bytes, bool more_frames, std::string* out);
 

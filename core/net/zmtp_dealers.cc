@@ -1,6 +1,5 @@
 #include "core/net/zmtp_dealers.h"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -13,12 +12,11 @@
 #include <future>
 #include <map>
 #include <optional>
-#include <thread>
 #include <utility>
 
 #include "core/check.h"
 #include "core/io/clock.h"
-#include "core/net/listen_address.h"
+#include "core/io/socket_address.h"
 #include "core/net/zmtp_tcp.h"
 
 namespace homeport::core {
@@ -45,6 +43,9 @@ struct Connection {
   const Instant began;
   ZmtpSession session;
   SendQueue queue;
+  Instant heard_at;
+  std::optional<Instant> pinged_at;
+  bool has_received = false;  // Since the last Flush.
   bool is_connected = false;
   bool waits_for_room = true;  // the kernel takes no more, or nothing yet
   bool is_deaf = false;        // nothing can be sent any more; what came is still to be read
@@ -62,23 +63,25 @@ struct Peer {
 
   std::string endpoint;
   HostAndPort where;
-  std::future<Result<sockaddr_in>> resolving;
+  std::future<Resolved> resolving;
+  size_t attempts = 0;  // Successive attempts use the addresses of a name in turn.
   std::optional<Connection> connection;
   std::optional<Instant> next_try = Instant();  // nullopt: it has just gone down
   Duration retry_after = ZmtpDealers::kRetryAfter;
 };
 
-bool IsAddress(const std::string& host) {
-  in_addr address;
-  return ::inet_pton(AF_INET, host.c_str(), &address) == 1;
-}
-
-// Not std::async, whose future waits for the thread when it is given up.
-std::future<Result<sockaddr_in>> ResolveInBackground(const HostAndPort& where) {
-  std::packaged_task<Result<sockaddr_in>()> task([where] { return Resolve(where); });
-  auto future = task.get_future();
-  std::thread(std::move(task)).detach();
-  return future;
+// Sends a ping when one is due. Returns false if the peer has not responded to the last one.
+bool KeepAlive(Instant now, Connection& connection) {
+  if (std::exchange(connection.has_received, false)) {
+    connection.heard_at = now;
+    connection.pinged_at.reset();
+  }
+  if (connection.pinged_at) return now - *connection.pinged_at < ZmtpDealers::kPongWithin;
+  if (now - connection.heard_at >= ZmtpDealers::kPingAfter) {
+    connection.queue.Add(ZmtpSession::Ping());
+    connection.pinged_at = now;
+  }
+  return true;
 }
 
 }  // namespace
@@ -96,7 +99,7 @@ struct ZmtpDealers::Impl {
   }
 
   void Try(Instant now, Link link, Peer& peer);
-  void Open(Instant now, Link link, Peer& peer, const sockaddr_in& address);
+  void Open(Instant now, Link link, Peer& peer, const SocketAddress& address);
   void Close(Peer& peer) const;
   void Look();
   void Read(Link link, Peer& peer);
@@ -117,8 +120,8 @@ struct ZmtpDealers::Impl {
 // ---- connecting
 
 void ZmtpDealers::Impl::Try(Instant now, Link link, Peer& peer) {
-  std::optional<Result<sockaddr_in>> address;
-  if (IsAddress(peer.where.host)) {
+  std::optional<Resolved> address;
+  if (IsNumericHost(peer.where.host)) {
     address = Resolve(peer.where);
   } else if (!peer.resolving.valid()) {
     peer.resolving = ResolveInBackground(peer.where);
@@ -130,16 +133,16 @@ void ZmtpDealers::Impl::Try(Instant now, Link link, Peer& peer) {
     return;
   }
   peer.next_try.reset();
-  if (address->ok()) Open(now, link, peer, **address);
+  if (address->ok()) Open(now, link, peer, (**address)[peer.attempts++ % (**address).size()]);
 }
 
-void ZmtpDealers::Impl::Open(Instant now, Link link, Peer& peer, const sockaddr_in& address) {
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+void ZmtpDealers::Impl::Open(Instant now, Link link, Peer& peer, const SocketAddress& address) {
+  const int fd = ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return;  // perhaps one is left the next time
   Connection& connection = peer.connection.emplace(fd, now, options);
   connection.queue.Add(ZmtpSession::Greeting());
   SetTcpOptions(fd);
-  const int failed = ::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address);
+  const int failed = ::connect(fd, address.raw(), address.size);
   if ((failed != 0 && errno != EINPROGRESS) || !Watch(EPOLL_CTL_ADD, link, connection)) Close(peer);
 }
 
@@ -184,6 +187,7 @@ void ZmtpDealers::Impl::Read(Link link, Peer& peer) {
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (got <= 0) return Close(peer);
     const auto size = static_cast<size_t>(got);
+    connection.has_received = true;
     std::string answer;
     const bool is_good = connection.session.Receive({into.data(), size}, &messages, &answer);
     for (ZmtpSession::Message& message : messages) received.emplace_back(link, std::move(message));
@@ -283,6 +287,7 @@ bool ZmtpDealers::Send(Link link, Frames frames) {
 
 void ZmtpDealers::Flush(Instant now) {
   for (auto& [link, peer] : impl_->peers) {
+    if (peer.is_up() && !KeepAlive(now, *peer.connection)) impl_->Close(peer);
     if (peer.due() <= now) {
       impl_->Close(peer);
       if (peer.next_try.has_value()) impl_->Try(now, link, peer);

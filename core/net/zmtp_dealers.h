@@ -43,7 +43,11 @@ class ZmtpDealers {
   static constexpr Duration kRetryAfter = std::chrono::milliseconds(20);
   static constexpr Duration kRetryAfterMax = std::chrono::milliseconds(500);
   static constexpr Duration kConnectWithin = std::chrono::seconds(3);
-  static constexpr Duration kGreetWithin = std::chrono::seconds(30);
+  static constexpr Duration kGreetWithin = std::chrono::seconds(10);
+  // Flush pings a peer that has been silent for kPingAfter, and reconnects if the peer stays silent
+  // for kPongWithin. NextDeadline does not include these times.
+  static constexpr Duration kPingAfter = std::chrono::seconds(5);
+  static constexpr Duration kPongWithin = std::chrono::seconds(10);
 
   explicit ZmtpDealers(ZmtpDealersOptions options);
   ~ZmtpDealers();  // sends what can be sent at once

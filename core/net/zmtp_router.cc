@@ -40,12 +40,30 @@ struct Connection {
   PeerId id;  // empty until the handshake is over
   ZmtpSession session;
   SendQueue queue;
+  Frames envelope;  // Of its last message. Every message to it begins with these frames.
   uint64_t held_bytes = 0;
   Instant held_since{};  // of the message that is not whole
   bool in_flush = false;
   bool waits_for_room = false;  // the kernel takes no more
   bool is_deaf = false;         // nothing can be sent any more; what came is still to be read
 };
+
+// Removes the frames that a REQ socket puts before a request, and returns them: an empty frame, and
+// before that a request id if the socket has ZMQ_REQ_CORRELATE.
+Frames TakeEnvelope(Frames* message) {
+  constexpr size_t kRequestIdBytesMax = 255;
+  size_t count = 0;
+  if (message->size() > 1 && (*message)[0].size() == 0) {
+    count = 1;
+  } else if (message->size() > 2 && (*message)[1].size() == 0 &&
+             (*message)[0].size() <= kRequestIdBytesMax) {
+    count = 2;
+  }
+  const auto end = message->begin() + static_cast<std::ptrdiff_t>(count);
+  Frames envelope(message->begin(), end);
+  message->erase(message->begin(), end);
+  return envelope;
+}
 
 }  // namespace
 
@@ -203,6 +221,7 @@ bool ZmtpRouter::Impl::Take(uint64_t number, Connection& connection, std::string
   if (connection.id.empty() && connection.session.ready()) is_good = Identify(number, connection);
   if (!connection.id.empty()) {
     for (ZmtpSession::Message& message : messages) {
+      if (options.serves_req) connection.envelope = TakeEnvelope(&message);
       received.emplace_back(connection.id, std::move(message));
     }
   }
@@ -224,6 +243,7 @@ bool ZmtpRouter::Impl::Take(uint64_t number, Connection& connection, std::string
 bool ZmtpRouter::Impl::Identify(uint64_t number, Connection& connection) {
   PeerId id = connection.session.identity();
   if (id.starts_with('\0')) return false;  // so begin those that are given
+  if (id.size() > options.identity_bytes_max) id.clear();
   while (id.empty()) {
     const uint32_t next = ++last_id;
     id = {'\0', static_cast<char>(next >> 24), static_cast<char>(next >> 16),
@@ -250,6 +270,7 @@ bool ZmtpRouter::Impl::Send(const PeerId& peer, Frames frames, uint64_t peer_byt
   for (const SharedBytes& frame : frames) size += frame.size();
   if (size > kAlwaysBytes && queued_bytes + size > 2 * options.queued_bytes_max) return false;
   const uint64_t before = connection.queue.bytes();
+  frames.insert(frames.begin(), connection.envelope.begin(), connection.envelope.end());
   connection.queue.AddMessage(std::move(frames));
   queued_bytes += connection.queue.bytes() - before;
   FlushLater(found->second, connection);
@@ -350,20 +371,22 @@ bool ZmtpRouter::Impl::Watch(int change, int fd, uint64_t number, uint32_t for_e
 // ---- the socket
 
 Result<std::unique_ptr<ZmtpRouter>> ZmtpRouter::Listen(ZmtpRouterOptions options) {
-  ASSIGN_OR_RETURN(sockaddr_in address, ListenAddress(options.endpoint));
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  ASSIGN_OR_RETURN(SocketAddress address, ListenAddress(options.endpoint));
+  const int fd = ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return CannotListen(options.endpoint, errno);
   const int on = 1;
   OrDie(::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on), "setsockopt");
   SetTcpOptions(fd);  // connections take them from their listener
-  socklen_t size = sizeof address;
-  auto* const raw = reinterpret_cast<sockaddr*>(&address);
-  if (::bind(fd, raw, size) != 0 || ::listen(fd, kAcceptBacklog) != 0) {
+  if (address.family() == AF_INET6) {
+    const int off = 0;
+    OrDie(::setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off), "setsockopt");
+  }
+  if (::bind(fd, address.raw(), address.size) != 0 || ::listen(fd, kAcceptBacklog) != 0) {
     const int error = errno;
     ::close(fd);
     return CannotListen(options.endpoint, error);
   }
-  OrDie(::getsockname(fd, raw, &size), "getsockname");
+  OrDie(::getsockname(fd, address.raw(), &address.size), "getsockname");
   std::string bound = EndpointOf(address);
   return std::unique_ptr<ZmtpRouter>(
       new ZmtpRouter(std::make_unique<Impl>(std::move(options), fd, std::move(bound))));

@@ -36,6 +36,10 @@ struct ZmtpRouterOptions {
   bool reserves = false;                        // as ZmtpSession's
   // Accepts nobody on the descriptors that are kept for the process's own (listen_address.h).
   bool spares_descriptors = true;
+  // A peer that chose a longer identity is served as if it had chosen none.
+  size_t identity_bytes_max = 255;
+  // Removes the envelope of a REQ socket from each message, and puts it back on the responses.
+  bool serves_req = false;
 };
 
 class ZmtpRouter {

@@ -6,12 +6,13 @@
 
 #include <atomic>
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <cstring>
 #include <sstream>
 #include <thread>
 #include <utility>
+
+#include "core/io/socket_address.h"
 
 namespace homeport::core {
 namespace {
@@ -19,22 +20,6 @@ namespace {
 constexpr size_t kThreads = 4;
 constexpr size_t kRequestBytesMax = 8192;
 constexpr auto kClientTimeout = std::chrono::seconds(5);
-
-struct Address {
-  std::string host;
-  int port;
-};
-
-Result<Address> ParseAddress(const std::string& text) {
-  const size_t colon = text.rfind(':');
-  uint16_t port = 0;
-  if (colon != std::string::npos && colon > 0) {
-    const char* end = text.data() + text.size();
-    const auto parsed = std::from_chars(text.data() + colon + 1, end, port);
-    if (parsed.ec == std::errc() && parsed.ptr == end) return Address{text.substr(0, colon), port};
-  }
-  return Status::BadRequest(fmt::format("cannot serve HTTP on \"{}\": expected HOST:PORT", text));
-}
 
 // The library's own choice, SO_REUSEPORT, would let two processes share the port unnoticed.
 void ReuseAddressOnly(int fd) {
@@ -79,17 +64,23 @@ class HttpServerThread final : public HttpServer {
     thread_.join();
   }
 
-  Status Listen(const Address& address) {
-    errno = 0;
-    const int port = address.port == 0 ? server_.bind_to_any_port(address.host)
-                     : server_.bind_to_port(address.host, address.port) ? address.port
-                                                                        : -1;
-    if (port < 0) {
-      return Status::Io(fmt::format("cannot serve HTTP on {}:{}: {}{}", address.host, address.port,
-                                    errno == 0 ? "unknown host" : std::strerror(errno),
-                                    errno == EADDRINUSE ? "; is it running already?" : ""));
+  Status Listen(const HostAndPort& address) {
+    const Resolved found = Resolve(address);
+    if (!found.ok()) {
+      return Status::Io(fmt::format("cannot serve HTTP on {}: {}", JoinHostPort(address),
+                                    found.status().message()));
     }
-    address_ = fmt::format("{}:{}", address.host, port);
+    const std::string host = found->front().Numeric().host;
+    const int port = address.port == 0                          ? server_.bind_to_any_port(host)
+                     : server_.bind_to_port(host, address.port) ? address.port
+                                                                : -1;
+    if (port < 0) {
+      const int error = errno;
+      return Status::Io(fmt::format("cannot serve HTTP on {}: {}{}", JoinHostPort(address),
+                                    std::strerror(error),
+                                    error == EADDRINUSE ? "; is it running already?" : ""));
+    }
+    address_ = JoinHostPort({address.host, static_cast<uint16_t>(port)});
     thread_ = std::thread([this] {
       server_.listen_after_bind();
       ended_ = true;
@@ -114,10 +105,14 @@ Result<std::unique_ptr<HttpServer>> HttpServer::Start(
     const std::string& address, std::shared_ptr<prometheus::Registry> registry,
     std::function<Health()> healthy, std::function<Health()> ready,
     std::function<void()> before_scrape) {
-  ASSIGN_OR_RETURN(const Address parsed, ParseAddress(address));
+  const std::optional<HostAndPort> parsed = SplitHostPort(address);
+  if (!parsed) {
+    return Status::BadRequest(
+        fmt::format("cannot serve HTTP on \"{}\": expected HOST:PORT", address));
+  }
   auto server = std::make_unique<HttpServerThread>(std::move(registry), std::move(healthy),
                                                    std::move(ready), std::move(before_scrape));
-  RETURN_IF_ERROR(server->Listen(parsed));
+  RETURN_IF_ERROR(server->Listen(*parsed));
   return std::unique_ptr<HttpServer>(std::move(server));
 }
 

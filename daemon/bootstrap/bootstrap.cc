@@ -155,7 +155,7 @@ Status Bootstrapper::Run() {
   }
   ASSIGN_OR_RETURN(const auto http,
                    core::HttpServer::Start(
-                       region_.http, std::make_shared<prometheus::Registry>(),
+                       region_.ListenHttp(), std::make_shared<prometheus::Registry>(),
                        [] { return core::Health{}; }, [this] { return progress_.Ready(); }));
   ASSIGN_OR_RETURN(source_, core::DealerSocket::Connect(
                                 context_, config_.SeenFrom(region_.name, from->gateway),

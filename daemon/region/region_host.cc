@@ -10,10 +10,12 @@
 #include <vector>
 
 #include "core/check.h"
+#include "core/config/advertised.h"
 #include "core/format.h"
 #include "core/io/clock.h"
 #include "core/io/files.h"
 #include "core/io/log.h"
+#include "core/io/socket_address.h"
 #include "core/io/wakeup.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
@@ -38,6 +40,7 @@
 #include "quorum_queue/keeper/queue_keeper.h"
 #include "replicator/region.h"
 #include "router/directory/region_states.h"
+#include "router/front/client_listener.h"
 #include "router/front/http_front.h"
 #include "router/gateway/dead_regions.h"
 #include "router/gateway/gateway.h"
@@ -301,14 +304,14 @@ RegionHostImpl::RegionHostImpl(core::Context& context, const RegionHostOptions& 
       front_key_(core::SnapshotKey::FromSecret(config_.secret)) {}
 
 Status RegionHostImpl::Connect(core::Context& context) {
-  ASSIGN_OR_RETURN(clients_, core::ZmtpRouter::Listen({self_.gateway, kRequestBytesMax}));
+  ASSIGN_OR_RETURN(clients_, ListenForClients(self_.ListenGateway()));
   RETURN_IF_ERROR(queues_.Connect(context, directory_.keeper_grant.groups));
   RETURN_IF_ERROR(StartFront(context));
   RETURN_IF_ERROR(groups_.Begin(directory_.keeper_grant, directory_.grant_store->last_group()));
   WaitForAll();
   RETURN_IF_ERROR(StartKeeper(context));
   ASSIGN_OR_RETURN(http_, core::HttpServer::Start(
-                              self_.http, registry_, [this] { return pulse_.Healthy(); },
+                              self_.ListenHttp(), registry_, [this] { return pulse_.Healthy(); },
                               [this] { return pulse_.Ready(); },
                               [this] { metrics_.SetLoopStuck(!pulse_.WhyStuck().empty()); }));
   core::LogInfo("region_started", {{"region", self_.name},
@@ -324,11 +327,11 @@ Status RegionHostImpl::Connect(core::Context& context) {
 }
 
 Status RegionHostImpl::StartFront(core::Context& context) {
-  if (self_.api.empty()) return {};
+  if (self_.ListenApi().empty()) return {};
   HttpFrontOptions options;
   options.config = config_;
   options.region = self_.name;
-  options.address = self_.api;
+  options.address = self_.ListenApi();
   options.gateway = clients_->endpoint();
   options.registry = registry_;
   options.why_gateway_is_silent = [this] { return pulse_.WhyStuck(); };
@@ -763,6 +766,8 @@ void RegionHostImpl::Publish(Instant now) {
 
 Result<std::unique_ptr<RegionHost>> RegionHost::Open(core::Context& context,
                                                      RegionHostOptions options) {
+  options.config =
+      core::WithAdvertisedHosts(std::move(options.config), core::AddressOfThisMachine());
   const core::RegionConfig* region = options.config.FindRegion(options.region);
   if (region == nullptr) {
     std::string known;

@@ -92,7 +92,7 @@ class TailHost {
     ASSIGN_OR_RETURN(grants_, OpenGrants(*store_, config_, region_));
     ASSIGN_OR_RETURN(const auto http,
                      core::HttpServer::Start(
-                         region_.http, registry_, [] { return core::Health{}; },
+                         region_.ListenHttp(), registry_, [] { return core::Health{}; },
                          [&] {
                            return core::Health{
                                true,

@@ -205,6 +205,7 @@ concept IsShown = requires(const ClusterConfig& config, const Answer& answer) {
 
 std::optional<std::string> ApiUrl(const ClusterConfig& config, Incarnation region) {
   const core::RegionConfig* known = config.FindRegion(region);
+  if (known != nullptr && !known->api_url.empty()) return known->api_url;
   if (known == nullptr || known->api.empty()) return std::nullopt;
   return "http://" + known->api;
 }

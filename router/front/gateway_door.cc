@@ -15,6 +15,9 @@ void GatewayDoor::OnRequest(Instant now, ClientPeer peer, std::string bytes, Doo
   const RequestFate fate = FateOf(bytes);
   if (!number || fate == RequestFate::kUnreadable || bytes.size() > kRequestBytesMax) {
     ++stats_.malformed;
+    const Status why =
+        Status::BadRequest("a request is one frame that holds a Request of client.capnp");
+    out->replies.push_back({peer, EncodeResponse(number.value_or(0), why)});
     return;
   }
   if (fate == RequestFate::kCancels) return Cancel({peer, *number}, std::move(bytes), out);

@@ -8,12 +8,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/config/advertised.h"
 #include "core/io/clock.h"
 #include "core/io/files.h"
 #include "core/io/log.h"
+#include "core/io/socket_address.h"
 #include "core/net/reconnects.h"
 #include "core/net/zmtp_router.h"
 #include "core/os/http.h"
+#include "router/front/client_listener.h"
 #include "router/front/gateway_door.h"
 #include "router/front/http_front.h"
 #include "router/wire/client_peers.h"
@@ -47,7 +50,7 @@ class GatewayHostImpl final : public GatewayHost {
   Status Connect(core::Context& context) {
     const std::string& upstream = options_.config.FindRegion(options_.region)->gateway;
     const auto key = core::SnapshotKey::FromSecret(options_.config.secret);
-    ASSIGN_OR_RETURN(clients_, core::ZmtpRouter::Listen({options_.endpoint, kRequestBytesMax}));
+    ASSIGN_OR_RETURN(clients_, ListenForClients(options_.endpoint));
     ASSIGN_OR_RETURN(upstream_, core::DealerSocket::Connect(
                                     context, upstream, kResponseBytesMax, core::WhenDown::kQueue,
                                     NewSealedId(key, SealedRole::kFront, core::RandomBits())));
@@ -134,7 +137,7 @@ class GatewayHostImpl final : public GatewayHost {
     const DoorStats& stats = door_.stats();
     RaiseTo("requests_total", "Requests passed on, or refused.", stats.requests);
     RaiseTo("answers_total", "Answers passed back.", stats.answers);
-    RaiseTo("malformed_total", "Messages dropped: they have no number.", stats.malformed);
+    RaiseTo("malformed_total", "Messages that could not be read.", stats.malformed);
     RaiseTo("malformed_connections_total", "Connections ended by what is no message.",
             clients_->malformed());
     RaiseTo("limited_total", "Requests refused: faster than is allowed.", stats.limited);
@@ -188,6 +191,8 @@ Result<std::unique_ptr<GatewayHost>> GatewayHost::Open(core::Context& context,
     return Status::BadRequest(
         fmt::format("{} has no region {}", options.config.file, options.region));
   }
+  options.config =
+      core::WithAdvertisedHosts(std::move(options.config), core::AddressOfThisMachine());
   auto host = std::make_unique<GatewayHostImpl>(std::move(options));
   RETURN_IF_ERROR(host->Connect(context));
   return std::unique_ptr<GatewayHost>(std::move(host));

@@ -120,8 +120,8 @@ void Gateway::Receive(Instant now, ClientPeer peer, std::string_view bytes, Gate
       request.status = std::move(refused);
     }
   }
-  if (!request.number) return;
-  const Impl::Origin origin{peer, *request.number};
+  // A request whose number cannot be read is refused under the number 0.
+  const Impl::Origin origin{peer, request.number.value_or(0)};
   if (!request.status.ok()) return self.Reply(origin, request.status);
   if (std::holds_alternative<CancelRequest>(request.body)) return self.Cancel(origin);
   if (self.repeats.IsRepeated(origin)) {

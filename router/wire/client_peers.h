@@ -1,8 +1,7 @@
 // Client peers: a RouterSocket's PeerId as a number and back, without a table that would have to be
 // bounded.
 //
-// ZeroMQ's own identities have 5 bytes. A client that chose a longer one for itself than fits is
-// not served.
+// ZeroMQ's own identities have 5 bytes. The listener replaces a longer one than fits.
 #pragma once
 
 #include <cstdint>
