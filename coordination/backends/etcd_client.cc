@@ -11,6 +11,7 @@
 
 #include "coordination/backends/call_queue.h"
 #include "coordination/backends/etcd_json.h"
+#include "coordination/backends/etcd_members.h"
 #include "coordination/backends/http_transfers.h"
 #include "coordination/protocol/settler.h"
 #include "core/check.h"
@@ -27,11 +28,13 @@ using core::SteadyNow;
 // An endpoint that has not answered by then is passed over, for what may be asked twice; and for a
 // watch that it has not begun.
 constexpr Duration kAnotherAfter = std::chrono::seconds(2);
+// A member that has not told its status by then is reported as down.
+constexpr Duration kMemberStatusWithin = std::chrono::seconds(1);
 
 class EtcdClient final : public QueuedClient {
  public:
   EtcdClient(const std::string& cluster, std::vector<std::string> endpoints)
-      : json_(cluster), endpoints_(std::move(endpoints)) {
+      : json_(cluster), endpoints_(std::move(endpoints)), members_(endpoints_.size()) {
     thread_ = std::thread([this] { Run(); });
   }
   ~EtcdClient() override {
@@ -84,6 +87,7 @@ class EtcdClient final : public QueuedClient {
   // Begins and ends what is due. How long there is nothing to do.
   Duration Look(HttpTransfers& transfers, Instant now) {
     Instant next = now + std::chrono::seconds(1);
+    if (!pending_.empty()) next = std::min(next, Probe(transfers, now).value_or(next));
     std::vector<uint64_t> over;
     for (auto& [number, pending] : pending_) {
       if (pending.call.until <= now || (pending.watches && pending.idle_at <= now)) {
@@ -94,10 +98,22 @@ class EtcdClient final : public QueuedClient {
         transfers.Drop(std::exchange(pending.transfer, 0));
         AnotherTime(&pending);
       }
-      if (pending.transfer == 0 && pending.again_at <= now) BeginCall(transfers, now, &pending);
+      const bool is_write = !IsRepeatable(pending.call.request);
+      if (IsStranded(now, pending)) {
+        if (!is_write) {
+          transfers.Drop(std::exchange(pending.transfer, 0));
+        } else if (now - pending.begun_at >= kAnotherAfter) {
+          over.push_back(number);
+          continue;
+        }
+      }
+      const bool may_begin = !is_write || members_.IsTrusted(now, members_.current());
+      if (pending.transfer == 0 && may_begin && pending.again_at <= now) {
+        BeginCall(transfers, now, &pending);
+      }
       next = std::min(next, pending.call.until);
       if (pending.watches) next = std::min(next, pending.idle_at);
-      if (pending.transfer == 0) next = std::min(next, pending.again_at);
+      if (pending.transfer == 0 && may_begin) next = std::min(next, pending.again_at);
       if (const auto end = EndOfPatience(pending)) next = std::min(next, *end);
     }
     for (const uint64_t number : over) {
@@ -115,6 +131,25 @@ class EtcdClient final : public QueuedClient {
     }
     return std::max(next - now, Duration(std::chrono::milliseconds(1)));
   }
+  // Begins the probes that are due, and returns when the next one is.
+  std::optional<Instant> Probe(HttpTransfers& transfers, Instant now) {
+    for (const size_t member : members_.TakeDueProbes(now)) {
+      EtcdCall call = json_.CountCall();  // Only a member that has a leader answers it.
+      probes_[transfers.Begin(endpoints_[member] + call.path, std::move(call.body), kAnotherAfter,
+                              HttpRepeat::kMay)] = member;
+    }
+    return members_.NextDeadline();
+  }
+  // Returns whether the call is in flight at a silent member while another one responds.
+  bool IsStranded(Instant now, const Pending& pending) const {
+    return pending.transfer != 0 && !AsksOneMember(pending) &&
+           !members_.IsTrusted(now, pending.endpoint) &&
+           members_.IsTrusted(now, members_.current());
+  }
+  bool AsksOneMember(const Pending& pending) const {
+    return std::holds_alternative<AskStatus>(pending.call.request) &&
+           pending.step < endpoints_.size();
+  }
   // When its endpoint is passed over. What is no watch has a transfer that ends by itself.
   static std::optional<Instant> EndOfPatience(const Pending& pending) {
     const bool is_watch = std::holds_alternative<Watch>(pending.call.request);
@@ -126,7 +161,7 @@ class EtcdClient final : public QueuedClient {
     Duration timeout = pending->call.until - now;
     const Request& request = pending->call.request;
     EtcdCall call;
-    pending->endpoint = current_;
+    pending->endpoint = members_.current();
     if (std::holds_alternative<AskStatus>(request)) {
       // Each endpoint is asked for itself.
       if (pending->step < endpoints_.size()) pending->endpoint = pending->step;
@@ -139,6 +174,7 @@ class EtcdClient final : public QueuedClient {
     const bool is_watch = std::holds_alternative<Watch>(request);
     const bool may_repeat = IsRepeatable(request);
     if (may_repeat && !is_watch) timeout = std::min(timeout, kAnotherAfter);
+    if (AsksOneMember(*pending)) timeout = std::min(timeout, kMemberStatusWithin);
     pending->watches = false;
     pending->begun_at = now;
     pending->transfer =
@@ -147,11 +183,16 @@ class EtcdClient final : public QueuedClient {
   }
 
   void OnEnd(HttpTransfers::Id id, HttpEnd end) {
+    const bool responded = end.code != 0 && end.code < 500;
+    if (const auto probe = probes_.extract(id)) {
+      return members_.ProbeEnded(SteadyNow(), probe.mapped(), responded);
+    }
     const auto it = std::find_if(pending_.begin(), pending_.end(),
                                  [&](const auto& one) { return one.second.transfer == id; });
     if (it == pending_.end()) return;
     auto& [number, pending] = *it;
     pending.transfer = 0;
+    if (responded && !AsksOneMember(pending)) members_.Heard(SteadyNow(), pending.endpoint);
     const Request& request = pending.call.request;
     if (std::holds_alternative<AskStatus>(request)) return OnStatus(number, &pending, end);
     if (const auto* watch = std::get_if<Watch>(&request)) {
@@ -209,10 +250,7 @@ class EtcdClient final : public QueuedClient {
     pending->pause = NextPause(pending->pause);
     pending->again_at = SteadyNow() + pending->pause;
   }
-  // Others that failed there have not chosen the next one yet.
-  void Pass(const Pending& pending) {
-    if (pending.endpoint == current_) current_ = (current_ + 1) % endpoints_.size();
-  }
+  void Pass(const Pending& pending) { members_.Failed(pending.endpoint); }
 
   void ReadWatches(HttpTransfers& transfers) {
     std::vector<std::pair<uint64_t, Answer>> told;
@@ -240,7 +278,8 @@ class EtcdClient final : public QueuedClient {
 
   const EtcdJson json_;
   const std::vector<std::string> endpoints_;
-  size_t current_ = 0;  // which of them answers, as far as is known
+  EtcdMembers members_;
+  std::map<HttpTransfers::Id, size_t> probes_;  // The member that each probe in flight went to.
   std::map<uint64_t, Pending> pending_;
   std::atomic<bool> stop_{false};
   std::thread thread_;

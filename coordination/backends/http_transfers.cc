@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/io/clock.h"
 
 namespace homeport::coordination {
 namespace {
@@ -82,6 +83,14 @@ HttpTransfers::Id HttpTransfers::Begin(const std::string& url, std::string body,
   // A name server that is silent is not waited for beyond the call's time.
   curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
   if (repeat == HttpRepeat::kMustNot) curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
+  // libcurl closes an HTTP/1.1 connection on which a request timed out, but keeps using a dead
+  // HTTP/2 connection for ever.
+  curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
+  // Whatever killed that connection has probably killed the idle ones, too.
+  if (timed_out_at_) {
+    const auto since = std::chrono::ceil<std::chrono::seconds>(core::SteadyNow() - *timed_out_at_);
+    curl_easy_setopt(easy, CURLOPT_MAXLIFETIME_CONN, std::max<long>(1, since.count()));
+  }
   curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
   curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, kConnectTimeoutMs);
   curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, static_cast<long>(MsOf(timeout)));
@@ -146,6 +155,7 @@ std::vector<std::pair<HttpTransfers::Id, HttpEnd>> HttpTransfers::TakeEnded() {
       curl_easy_getinfo(message->easy_handle, CURLINFO_PRETRANSFER_TIME_T, &connected);
       end.why = curl_easy_strerror(result);
       end.sent = connected > 0;
+      if (result == CURLE_OPERATION_TIMEDOUT && end.sent) timed_out_at_ = core::SteadyNow();
     }
     end.too_long = transfer->too_long;
     end.body = std::move(transfer->answer);

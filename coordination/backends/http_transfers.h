@@ -5,6 +5,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -50,7 +51,8 @@ class HttpTransfers {
 
   void* multi_;
   Id last_ = 0;
-  bool has_come_ = false;  // bytes, since the last Wait began
+  std::optional<core::Instant> timed_out_at_;  // When a request last went unanswered.
+  bool has_come_ = false;                      // bytes, since the last Wait began
   std::map<Id, std::unique_ptr<Transfer>> transfers_;
 };
 
