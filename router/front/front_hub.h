@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "router/api/forwarder.h"
 #include "router/front/account_maker.h"
@@ -37,6 +38,13 @@ struct FrontMeters {
   prometheus::Counter& limited;
   prometheus::Counter& slow;
   prometheus::Counter& upstream;
+};
+
+// A WebSocket connection that must be told when the frontend stops.
+class OpenStream {
+ public:
+  virtual ~OpenStream() = default;
+  virtual void CloseForShutdown() = 0;
 };
 
 class FrontHub {
@@ -64,6 +72,7 @@ class FrontHub {
   FrontMeters meters;
   KeyedBuckets addresses;
   std::unordered_map<uint64_t, size_t> connections_of;  // by address; outlives the handlers of `io`
+  std::unordered_set<OpenStream*> streams;              // It outlives the handlers of `io`, too.
   boost::asio::io_context io{1};
 
  private:

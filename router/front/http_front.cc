@@ -5,6 +5,8 @@
 #include <prometheus/gauge.h>
 
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/ip/v6_only.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/core.hpp>
@@ -21,6 +23,7 @@
 #include "core/io/log.h"
 #include "core/net/listen_address.h"
 #include "router/api/api.h"
+#include "router/api/http_rules.h"
 #include "router/api/stream_session.h"
 #include "router/front/front_hub.h"
 #include "router/requests/token_bucket.h"
@@ -47,6 +50,7 @@ constexpr size_t kConnectionsPerRate = 100;   // of one address, for each of api
 constexpr auto kQuietMax = std::chrono::seconds(60);
 constexpr auto kHandshakeMax = std::chrono::seconds(10);
 constexpr auto kCloseMax = std::chrono::seconds(2);
+constexpr auto kShutdownMax = std::chrono::milliseconds(500);
 constexpr size_t kLingerBytesMax = 4 << 20;
 constexpr size_t kReadAheadBytes = 512;  // at once, while a request is held
 constexpr auto kTickEvery = std::chrono::milliseconds(50);
@@ -108,7 +112,7 @@ class Place {
 
 // ---- WebSocket
 
-class Stream : public std::enable_shared_from_this<Stream> {
+class Stream final : public OpenStream, public std::enable_shared_from_this<Stream> {
  public:
   Stream(FrontHub* hub, std::shared_ptr<Place> place, beast::tcp_stream stream,
          const ConnectionBucket& bucket)
@@ -118,6 +122,11 @@ class Stream : public std::enable_shared_from_this<Stream> {
         socket_(std::move(stream)),
         session_({}, &hub->options.config, bucket),
         timer_(hub->io) {}
+  ~Stream() override { hub_->streams.erase(this); }
+  Stream(const Stream&) = delete;
+  Stream& operator=(const Stream&) = delete;
+
+  void CloseForShutdown() override { Close({1001, "the server is shutting down"}); }
 
   void Start(const http::request<http::string_body>& request) {
     // The stream's own time-outs take over: a ping each half of idle_timeout.
@@ -125,8 +134,13 @@ class Stream : public std::enable_shared_from_this<Stream> {
     socket_.set_option(websocket::stream_base::timeout{kHandshakeMax, kQuietMax, true});
     socket_.read_message_max(kApiBodyBytesMax);
     socket_.auto_fragment(false);
+    socket_.set_option(websocket::stream_base::decorator([](websocket::response_type& response) {
+      response.set(http::field::date, HttpDate(core::WallNow()));
+    }));
     socket_.async_accept(request, [self = shared_from_this()](error_code failed) {
-      if (!failed) self->Read();
+      if (failed) return;
+      self->hub_->streams.insert(self.get());
+      self->Read();
     });
   }
 
@@ -265,6 +279,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     parser_->body_limit(kApiBodyBytesMax);
     stream_.expires_after(kQuietMax);
     is_head_ = false;
+    origin_.clear();
     ReadHead(0);
   }
 
@@ -275,7 +290,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Not http::async_read_header: Beast 1.81 holds each read against header_limit, not their sum.
   void ReadHead(size_t parsed) {
     error_code state = http::error::need_more;
-    if (buffer_.size() > 0) {
+    if (!parser_->got_some()) parsed += SkipEmptyLines();
+    if (buffer_.size() > 0 && Buffered() != "\r") {
       const size_t taken = parser_->put(buffer_.data(), state);
       buffer_.consume(taken);
       parsed += taken;
@@ -293,10 +309,32 @@ class Connection : public std::enable_shared_from_this<Connection> {
                               self->OnHead(is_cut ? http::error::partial_message : failed);
                             });
   }
+  std::string_view Buffered() const {
+    return {static_cast<const char*>(buffer_.data().data()), buffer_.size()};
+  }
+  // Some clients end a body with an empty line (RFC 9112, section 2.2). Returns the bytes skipped.
+  size_t SkipEmptyLines() {
+    size_t skipped = 0;
+    for (; Buffered().starts_with("\r\n"); skipped += 2) buffer_.consume(2);
+    return skipped;
+  }
+  static std::vector<std::string_view> LinesOf(const Request& head, http::field name) {
+    std::vector<std::string_view> lines;
+    for (auto [line, end] = head.equal_range(name); line != end; ++line)
+      lines.push_back(View(line->value()));
+    return lines;
+  }
   // Some clients send a body only when they are told to (RFC 9110, section 10.1.1).
   void OnHead(error_code failed) {
-    if (failed || parser_->is_done()) return OnRead(failed);
+    if (failed) return OnRead(failed);
     const Request& head = parser_->get();
+    if (const auto refused =
+            CheckRequestHead({head.version() >= 11, LinesOf(head, http::field::host),
+                              LinesOf(head, http::field::transfer_encoding),
+                              LinesOf(head, http::field::content_encoding)})) {
+      return RefuseAndClose(refused->http_status, refused->status);
+    }
+    if (parser_->is_done()) return OnRead(failed);
     if (head.version() < 11 || !beast::iequals(head[http::field::expect], "100-continue")) {
       return ReadBody();
     }
@@ -315,9 +353,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
     const bool is_http =
         failed.category() == http::make_error_code(http::error::bad_target).category();
     if (!is_http || failed == http::error::end_of_stream) return Shut();
-    hub_->meters.malformed.Increment();
-    keep_alive_ = false;
-    version_ = 11;
     int http_status = 400;
     Status why = Status::BadRequest(fmt::format("this is no HTTP request: {}", failed.message()));
     if (failed == http::error::body_limit) {
@@ -325,7 +360,18 @@ class Connection : public std::enable_shared_from_this<Connection> {
       why = Status::TooLarge(kApiBodyBytesMax,
                              fmt::format("a body may have {} bytes", kApiBodyBytesMax));
     }
-    if (failed == http::error::header_limit) http_status = 431;
+    if (failed == http::error::header_limit)
+      http_status = parser_->get().target().empty() ? 414 : 431;
+    RefuseAndClose(http_status, why);
+  }
+  // Responds to a request that was not read to its end.
+  void RefuseAndClose(int http_status, const Status& why) {
+    hub_->meters.malformed.Increment();
+    keep_alive_ = false;
+    version_ = 11;
+    const Request& head = parser_->get();
+    is_head_ = head.method() == http::verb::head;
+    origin_ = hub_->AllowedOrigin(View(head[http::field::origin])).value_or("");
     Refuse(http_status, why);
   }
 
@@ -340,7 +386,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
       return Refuse(403,
                     Status::BadRequest("pages of this origin are not served: see api_origins"));
     }
-    const std::string_view target = View(request.target());
+    const std::string_view target = OriginFormOf(View(request.target()));
     const bool is_stream = target.substr(0, target.find('?')) == kStreamPath;
     if (const Status refused = bucket_.Take(SteadyNow()); !refused.ok()) {
       hub_->meters.limited.Increment();
@@ -353,7 +399,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
       }
       return std::make_shared<Stream>(hub_, place_, std::move(stream_), bucket_)->Start(request);
     }
-    auto read = ReadApiRequest(View(request.method_string()), target, request.body());
+    auto read =
+        ReadApiRequest(is_head_ ? "GET" : View(request.method_string()), target, request.body());
     if (const auto* refused = std::get_if<ApiError>(&read)) {
       return Refuse(refused->http_status, refused->status, refused->allow);
     }
@@ -411,6 +458,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     Reply reply(static_cast<http::status>(http_status), version_);
     reply.keep_alive(keep_alive_);
     if (*type != 0) reply.set(http::field::content_type, type);
+    reply.set(http::field::date, HttpDate(core::WallNow()));
     reply.set(http::field::cache_control, "no-store");
     if (const auto* home = std::exchange(home_, nullptr)) reply.set(kHomeField, home->name);
     if (!origin_.empty()) {
@@ -420,7 +468,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
       reply.set(http::field::vary, "Origin");
     }
     reply.body() = std::move(body);
-    reply.prepare_payload();
+    if (http_status != 204) reply.prepare_payload();
     if (is_head_) reply.body().clear();  // its client would take it for the next answer
     return reply;
   }
@@ -428,8 +476,14 @@ class Connection : public std::enable_shared_from_this<Connection> {
     hub_->meters.errors.Increment();
     const Json problem = ProblemJson(hub_->options.config, why, http_status);
     Reply reply = MakeReply(http_status, kProblemType, core::ToText(problem));
-    if (!allow.empty()) reply.set(http::field::allow, allow);
-    if (http_status == 426) reply.set(http::field::upgrade, "websocket");
+    if (!allow.empty()) {
+      reply.set(http::field::allow,
+                allow.find("GET") == std::string::npos ? allow : allow + ", HEAD");
+    }
+    if (http_status == 426) {
+      reply.set(http::field::upgrade, "websocket");
+      reply.set(http::field::connection, keep_alive_ ? "upgrade" : "upgrade, close");
+    }
     if (why.code() == core::Code::kOverloaded) {
       reply.set(http::field::retry_after, std::to_string(why.detail() / 1000 + 1));
     }
@@ -495,28 +549,28 @@ class HttpFrontThread final : public HttpFront {
         accept_again_(hub_.io),
         tick_(hub_.io) {}
   ~HttpFrontThread() override {
-    hub_.io.stop();
-    if (thread_.joinable()) thread_.join();
+    if (!thread_.joinable()) return;
+    asio::post(hub_.io, [this] { Stop(); });
+    thread_.join();
   }
 
   Status Listen() {
     RETURN_IF_ERROR(hub_.Connect());
-    const std::string& address = hub_.options.address;
-    const size_t colon = address.rfind(':');
+    const auto where = core::SplitHostPort(hub_.options.address);
+    if (!where) return Failed("expected HOST:PORT");
+    const core::Resolved found = core::Resolve(*where);
+    if (!found.ok()) return Failed(found.status().message());
     error_code failed;
-    tcp::resolver resolver(hub_.io);
-    const std::string host = address.substr(0, colon);
-    const auto found = resolver.resolve(host == "*" ? "0.0.0.0" : host,
-                                        colon < address.size() ? address.substr(colon + 1) : "",
-                                        tcp::resolver::passive, failed);
-    if (failed || found.empty()) return Failed(failed);
-    const tcp::endpoint endpoint = found.begin()->endpoint();
-    acceptor_.open(endpoint.protocol(), failed);
+    const tcp::endpoint endpoint(asio::ip::make_address(found->front().Numeric().host, failed),
+                                 where->port);
+    if (!failed) acceptor_.open(endpoint.protocol(), failed);
+    if (!failed && endpoint.address().is_v6())
+      acceptor_.set_option(asio::ip::v6_only(false), failed);
     if (!failed) acceptor_.set_option(asio::socket_base::reuse_address(true), failed);
     if (!failed) acceptor_.bind(endpoint, failed);
     if (!failed) acceptor_.listen(asio::socket_base::max_listen_connections, failed);
-    if (failed) return Failed(failed);
-    address_ = fmt::format("{}:{}", host, acceptor_.local_endpoint().port());
+    if (failed) return Failed(failed.message());
+    address_ = core::JoinHostPort({where->host, acceptor_.local_endpoint().port()});
     Accept();
     Tick();
     thread_ = std::thread([this] { hub_.io.run(); });
@@ -525,9 +579,16 @@ class HttpFrontThread final : public HttpFront {
   const std::string& address() const override { return address_; }
 
  private:
-  Status Failed(const error_code& why) const {
-    return Status::Io(
-        fmt::format("cannot serve clients on {}: {}", hub_.options.address, why.message()));
+  Status Failed(const std::string& why) const {
+    return Status::Io(fmt::format("cannot serve clients on {}: {}", hub_.options.address, why));
+  }
+  // Sends a close frame on every WebSocket. Tick ends the loop once they are closed.
+  void Stop() {
+    if (hub_.streams.empty()) return hub_.io.stop();
+    error_code ignored;
+    acceptor_.close(ignored);
+    stop_by_ = SteadyNow() + kShutdownMax;
+    for (OpenStream* stream : hub_.streams) stream->CloseForShutdown();
   }
   void Accept() {
     acceptor_.async_accept([this](error_code failed, tcp::socket socket) {
@@ -555,6 +616,7 @@ class HttpFrontThread final : public HttpFront {
     tick_.expires_after(kTickEvery);
     tick_.async_wait([this](error_code failed) {
       if (failed) return;
+      if (stop_by_ && (hub_.streams.empty() || SteadyNow() >= *stop_by_)) return hub_.io.stop();
       hub_.Tick();
       Tick();
     });
@@ -565,6 +627,7 @@ class HttpFrontThread final : public HttpFront {
   asio::steady_timer accept_again_;
   asio::steady_timer tick_;
   std::string address_;
+  std::optional<core::Instant> stop_by_;
   std::thread thread_;
 };
 
