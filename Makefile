@@ -67,6 +67,13 @@ sim: configure  ## Simulated worlds of the quorum queue: SEEDS=1000
 	@cmake --build $(BUILD) --parallel $(JOBS) --target homeport-sim
 	@$(BUILD)/bin/homeport-sim --seeds $(SEEDS)
 
+SOAK_FROM := 1000000
+SOAK_SEEDS := 15000
+.PHONY: soak
+soak: configure  ## Simulated failovers with fresh seeds; resumes: SOAK_FROM=1000000 SOAK_SEEDS=15000
+	@cmake --build $(BUILD) --parallel $(JOBS) --target replicator_test gateway_worlds_test
+	@scripts/soak.py --build $(BUILD) --first $(SOAK_FROM) --seeds $(SOAK_SEEDS) --jobs $(JOBS)
+
 .PHONY: fuzzer
 fuzzer: deps
 	@scripts/install-deps.sh clang libclang-rt-14-dev
