@@ -281,7 +281,7 @@ paths:
   /v1/groups/{group}/transfer:
     post:
       operationId: transfer_group
-      summary: Makes another member the owner of a group. Only the owner may do this
+      summary: Makes another member the owner of a group. Only the owner may do this, and not to a user who blocks the owner
       parameters:
         - {name: group, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
@@ -338,7 +338,7 @@ paths:
   /v1/groups/{group}/leave:
     post:
       operationId: leave
-      summary: Ends a user's membership of a group
+      summary: Ends a user's membership of a group. The owner may leave only as the last member
       parameters:
         - {name: group, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
@@ -359,7 +359,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: add_member
-      summary: Adds a member to a group. Only the owner may do this
+      summary: Adds a member to a group. Only the owner may do this, and not for a user who blocks the owner
       parameters:
         - {name: group, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
@@ -393,7 +393,8 @@ components:
         An idempotency key that the client chooses for this change. It may also be given in the
         body. If a change is repeated with the same key, however much later, it is not applied again
         and returns the first response, provided that it is among the last 128 changes of the user
-        or group. Without a key, the change is applied every time.
+        or group. The same key with a different change returns REFUSED (403) and does nothing.
+        Without a key, the change is applied every time.
       schema: {$ref: "#/components/schemas/Id"}
   responses:
     Problem:
@@ -574,7 +575,7 @@ components:
     Send:
       type: object
       required: [from, client_message_id]
-      description: Give `to` or `group`, and `text` or `base64` (up to 64 KiB). For a month, a request with the same client message id counts as the same message
+      description: Give `to` or `group`, and `text` or `base64` (up to 64 KiB). For a month, a request with the same client message id counts as the same message, and returns REFUSED (403) if its recipient or body differs
       properties:
         from: {$ref: "#/components/schemas/Id"}
         client_message_id: {$ref: "#/components/schemas/Id"}
