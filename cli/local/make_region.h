@@ -39,6 +39,6 @@ core::Status ReplaceRegion(const core::ClusterConfig& config, const core::Region
 
 // Returns kBadRequest unless a new region may be created in `dir`. It may be missing, or hold empty
 // directories such as mount points.
-Status CheckUnused(const std::string& dir);
+core::Status CheckUnused(const std::string& dir);
 
 }  // namespace homeport::cli

@@ -79,13 +79,13 @@ TEST_F(EtcdClientTest, ACompareAndSetIsSentOnceWhateverTheConnectionDoes) {
   }
 }
 
-TEST_F(EtcdClientTest, AMemberThatHangsIsLeftByACompareAndSetThatFailedThere) {
+TEST_F(EtcdClientTest, AMemberThatHangsIsNeverSentACompareAndSet) {
   FakeHttp hangs(Hang);
   FakeHttp serves([](const std::string& path, const std::string&) { return AnswerTo(path); });
   Connect({hangs.url(), serves.url()});
-  EXPECT_EQ(CodeOf(Ask(kSet, milliseconds(300))), core::Code::kNoQuorum);
   EXPECT_TRUE(std::holds_alternative<Compared>(Ask(kSet)));
-  EXPECT_EQ(hangs.CountOf(kTxn) + serves.CountOf(kTxn), 2);
+  EXPECT_EQ(hangs.CountOf(kTxn), 0);
+  EXPECT_EQ(serves.CountOf(kTxn), 1);
 }
 
 TEST_F(EtcdClientTest, AMemberThatHangsIsLeftByAWatchThatItNeverBegan) {

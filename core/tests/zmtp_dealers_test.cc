@@ -73,6 +73,27 @@ class ZmtpDealersTest : public testing::Test {
   Frames frames_;
 };
 
+TEST_F(ZmtpDealersTest, LeavesAPeerThatHangsButNotOneThatIsIdle) {
+  const auto router = Listen();
+  ASSERT_TRUE(dealers_.Connect(0, router->endpoint()).ok());
+  ASSERT_TRUE(ComesUp(router.get()));
+  now_ += ZmtpDealers::kPingAfter;
+  Turn();
+  // The response to the ping comes before this message's echo.
+  ASSERT_TRUE(dealers_.Send(0, Message("echo")));
+  ASSERT_EQ(NextAt(*router), "echo");
+  ASSERT_TRUE(router->Send(peer_, frames_, kQueuedBytesMax));
+  router->Flush();
+  ASSERT_TRUE(Eventually([&] { return !received_.empty(); }));
+  now_ += ZmtpDealers::kPongWithin;
+  Turn();
+  EXPECT_TRUE(IsUp());
+  // The router is not run again, so it ignores the second ping.
+  now_ += ZmtpDealers::kPongWithin;
+  Turn();
+  EXPECT_FALSE(IsUp());
+}
+
 TEST_F(ZmtpDealersTest, TalksToRoutersOfTheLibraryEachByItsLink) {
   const std::unique_ptr<RouterSocket> routers[] = {Bind(), Bind()};
   for (const int link : {0, 1}) ASSERT_TRUE(dealers_.Connect(link, routers[link]->endpoint()).ok());

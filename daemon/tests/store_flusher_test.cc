@@ -60,6 +60,23 @@ TEST(StoreFlusherTest, AFullDiskIsToldOnceHoweverOftenItTries) {
   EXPECT_EQ(log.find("event=store_not_merged"), std::string::npos) << "that needs room";
 }
 
+TEST(StoreFlusherTest, ResumesAfterAFailedFlushAndReportsAFatalError) {
+  struct Store : FullStore {
+    Status Resume() override { return Status::Corrupt("fatal"); }
+  } store;
+  std::atomic<int> flushes = 0;
+  StoreFlusher flusher(&store, [&](double, bool) {
+    ++flushes;
+    flushes.notify_all();
+  });
+  EXPECT_TRUE(flusher.failure().ok());
+  for (int n = 0; n < 2; ++n) {
+    flusher.Flush();
+    flushes.wait(n);
+  }
+  EXPECT_EQ(flusher.failure().code(), core::Code::kCorrupt);
+}
+
 TEST(StoreFlusherTest, MergesAfterAFlushIsToldAndNotAtItsEnd) {
   struct Store : FullStore {
     Status Flush() override { return {}; }

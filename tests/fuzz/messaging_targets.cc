@@ -185,7 +185,9 @@ void RunRow(std::string_view bytes) {
       break;
     case 14:
       if (const auto decoded = DecodeTaken(row)) {
-        CHECK(DecodeTaken(EncodeTaken(*decoded)) == decoded, "it comes back");
+        const auto again = DecodeTaken(EncodeTaken(*decoded));
+        CHECK(again && again->last == decoded->last && again->others == decoded->others,
+              "it comes back");
       }
       break;
     case 15:

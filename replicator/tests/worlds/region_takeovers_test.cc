@@ -640,6 +640,18 @@ TEST(RandomTakeoversTest, NothingIsLostNorTwiceWhoeverDiesAndWhateverFails) {
   EXPECT_GT(seen.refused, 0u);
 }
 
+TEST(TakeoverRegressionTest, AlternatingTailsLoseNoAcknowledgedWrite) {
+  Seen seen;
+  RandomTakeovers(710140, {}).Run(&seen);
+  EXPECT_GT(seen.takeovers, 1u);
+}
+
+TEST(TakeoverRegressionTest, AnEndedClaimGivesNoSecondUserAHandle) {
+  Seen seen;
+  RandomTakeovers(710768, {}).Run(&seen);
+  EXPECT_GT(seen.names_claimed, 0u);
+}
+
 // ---- each rule left out is noticed
 
 TEST(PlantedTakeoverBugTest, WhoIsNotBornYetIsBornNowhereWhenBirthsAreForgotten) {
