@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <map>
+#include <thread>
 
 #include "cli/admin/status_problems.h"
 #include "cli/common/region_orders.h"
@@ -19,6 +19,7 @@ namespace {
 using router::RegionReport;
 
 constexpr int kQuorum = 2;
+constexpr std::chrono::seconds kConfirmLagAfter{2};
 
 // "; 17 entries that only sh had are still to be read"
 std::string DescribeTail(const TailLook& look, const std::string& name) {
@@ -235,7 +236,13 @@ void PrintAsTable(const ClusterConfig& config, const std::vector<RegionProbe>& p
 int Show(const Globals& globals, bool check) {
   const auto config = LoadCluster(globals);
   if (!config.ok()) return PrintError("status", config.status());
-  const std::vector<RegionProbe> probes = ProbeAll(globals, *config);
+  std::vector<RegionProbe> probes = ProbeAll(globals, *config);
+  // The first entries after an idle time look late until they are applied, so lag must persist.
+  const auto is_lag = [](const ClusterProblem& problem) { return problem.cause == "lag"; };
+  if (check && std::ranges::any_of(ProblemsOf(*config, probes), is_lag)) {
+    std::this_thread::sleep_for(kConfirmLagAfter);
+    probes = ProbeAll(globals, *config);
+  }
   std::optional<UpState> up;
   if (IsUp(config->data)) {
     auto state = ReadUpState(config->data);

@@ -179,7 +179,7 @@ std::vector<ClusterProblem> AskForMoreProblems(const Globals& globals, const Clu
     if (!conflicts->empty()) {
       problems.push_back(
           {"", "conflicts",
-           fmt::format("{} conflicts from a failover are unresolved; see `homeport conflicts list`",
+           fmt::format("{} conflicts from a failover are unresolved; see `homeport conflict list`",
                        conflicts->size())});
     }
     break;  // Every region holds the same list.
