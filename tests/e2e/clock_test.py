@@ -1,0 +1,135 @@
+"""A wall clock that is 40 days ahead deletes no undelivered message, and raises an alert.
+
+A shard sweeps its inboxes one second after it starts and then once a minute, so each case restarts
+the region. Messages that every device has acknowledged expire at once in this cluster. The
+disappearance of such a message shows that the sweep has run.
+"""
+
+import contextlib
+import glob
+import os
+import re
+import urllib.request
+from pathlib import Path
+
+import cluster as c
+from directories_test import Daemon, config_of, texts
+
+UNDELIVERED = ["first", "second"]
+
+
+class Regions:
+    """Runs the cluster by hand. Only region sh has a clock that can be set."""
+
+    def __init__(self, cluster, library):
+        self.cluster = cluster
+        self.clock = Path(cluster.root, "clock")
+        self.env = {"LD_PRELOAD": library, "FAKETIME_TIMESTAMP_FILE": str(self.clock),
+                    "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+        self.http = {region["name"]: region["http"] for region in config_of(cluster)["region"]}
+
+    def set_clock(self, days):
+        new = self.clock.with_suffix(".new")
+        new.write_text(f"+{days}d\n")
+        os.replace(new, self.clock)
+
+    def get(self, region, path):
+        try:
+            with urllib.request.urlopen(f"http://{self.http[region]}{path}", timeout=10) as page:
+                return page.read().decode()
+        except OSError:
+            return None
+
+    @contextlib.contextmanager
+    def running(self, region):
+        env = self.env if region == "sh" else None
+        with Daemon(self.cluster, "--region", region, env=env) as daemon:
+            daemon.wait_for(f"{region} is ready", lambda: self.get(region, "/readyz") is not None)
+            yield
+
+    def has_alert(self, region):
+        gauge = r'(?m)^homeport_region_problem\{[^}]*cause="clock"[^}]*\} 1$'
+        return re.search(gauge, self.get(region, "/metrics") or "") is not None
+
+
+def leave_undelivered_messages(cluster, homes):
+    """Returns the recipients: in each region, a user with a device and a user without one."""
+    cluster.run("user", "create", "sender", "--home", homes[-1])
+    recipients = []
+    for home in homes:
+        for user in (f"offline-{home}", f"deviceless-{home}"):
+            cluster.run("user", "create", user, "--home", home)
+            recipients.append(user)
+        cluster.run("device", "register", f"offline-{home}", "--install", 1)
+    for user in recipients:
+        for text in UNDELIVERED:
+            cluster.run("send", "--from", "sender", "--to", user, text)
+    for user in recipients:
+        c.wait_for(f"the inbox of {user} fills", lambda: texts(cluster, user) == UNDELIVERED)
+    return recipients
+
+
+def leave_expired_message(cluster):
+    cluster.run("send", "--from", "sender", "--to", "reader", "delivered")
+    c.wait_for("the reader has a message", lambda: texts(cluster, "reader"))
+    token = cluster.json("sync", "reader", "--device", 1)["snapshot"]
+    cluster.run("sync", "reader", "--device", 1, "--snapshot", token)
+    c.wait_for("all regions are equal", cluster.equal)
+
+
+def check_after_sweep(regions, recipients):
+    cluster = regions.cluster
+    c.wait_for("the sweep deletes the delivered message", lambda: not texts(cluster, "reader"), 120)
+    for user in recipients:
+        kept = texts(cluster, user)
+        c.check(kept == UNDELIVERED, f"undelivered messages of {user} were deleted: {kept}")
+    # The other regions learn the time of sh from its writes.
+    cluster.run("send", "--from", "reader", "--to", "sender", "from the future")
+    for region in regions.http:
+        c.wait_for(f"{region} raises the alert", lambda: regions.has_alert(region))
+    c.wait_for("all regions are equal", cluster.equal)
+
+
+def story(names, library):
+    with c.Cluster(regions=names, up=False) as cluster, contextlib.ExitStack() as others:
+        cluster.run("init", "--regions", names, "--shards", 1)
+        config = Path(cluster.data, "cluster.toml")
+        config.write_text("inbox_retention_hours = 0\n" + config.read_text())
+        regions = Regions(cluster, library)
+        others.enter_context(Daemon(cluster, "--role", "coordinator"))
+        for name in names.split(",")[1:]:
+            others.enter_context(regions.running(name))
+
+        regions.set_clock(0)
+        with regions.running("sh"):
+            recipients = leave_undelivered_messages(cluster, names.split(","))
+            cluster.run("user", "create", "reader", "--home", "sh")
+            cluster.run("device", "register", "reader", "--install", 1)
+            leave_expired_message(cluster)
+
+        with regions.running("sh"):
+            c.check(not any(map(regions.has_alert, regions.http)), "a restart raises no alert")
+            regions.set_clock(40)
+            check_after_sweep(regions, recipients)
+            print(f"ok: {names}: the clock jumps while the region runs", flush=True)
+            regions.set_clock(0)
+            leave_expired_message(cluster)
+
+        regions.set_clock(40)
+        with regions.running("sh"):
+            check_after_sweep(regions, recipients)
+            fetched = cluster.json("sync", "offline-sh", "--device", 1)["messages"]
+            c.check([message["text"] for message in fetched] == UNDELIVERED, fetched)
+            print(f"ok: {names}: the region starts with its clock ahead", flush=True)
+
+
+def main():
+    libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+    if not libraries:
+        c.skip("the Debian package libfaketime is not installed")
+    for names in ("sh", "sh,hk"):
+        story(names, libraries[0])
+
+
+if __name__ == "__main__":
+    main()
