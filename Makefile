@@ -33,8 +33,8 @@ RUN_TESTS = scripts/run_tests.py --filter '$(TESTS)'
 RELEASE := 9b9a805
 
 test-deps:
-	@scripts/install-deps.sh chromium chromium-driver curl etcd-server jq libfaketime \
-	  python3-jsonschema python3-yaml $(LINTERS)
+	@scripts/install-deps.sh chromium chromium-driver curl etcd-server iproute2 jq libfaketime \
+	  btrfs-progs prometheus python3-jsonschema python3-yaml $(LINTERS)
 
 test-programs: configure test-deps
 	@cmake --build $(BUILD) --parallel $(JOBS)

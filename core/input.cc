@@ -84,8 +84,8 @@ std::string WithLfLines(std::string_view text) {
       at += kUtf8Mark.size() - 1;
     } else if (text[at] != '\r') {
       lines += text[at];
-    } else if (at + 1 < text.size() && text[at + 1] != '\n') {
-      lines += return_ends_line ? '\n' : '\r';
+    } else if (text.substr(at + 1, 1) != "\n") {
+      lines += return_ends_line || at + 1 == text.size() ? '\n' : '\r';
     }
   }
   return lines;

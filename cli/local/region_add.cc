@@ -99,8 +99,8 @@ void PrintAdded(const Globals& globals, const RegionConfig& region, const std::s
   table.Print();
 }
 
-// Returns the region as the configuration now has it, and begins its record in `journal`. If another
-// operator is adding the region, the record is shared.
+// Returns the region as the configuration now has it, and begins its record in `journal`. If
+// another operator is adding the region, the record is shared.
 Result<RegionConfig> AddOrFind(const Connection& connection, const Options& options,
                                std::string* from, std::optional<Journal>* journal) {
   const ClusterConfig& config = connection.config;

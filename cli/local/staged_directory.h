@@ -18,8 +18,8 @@ namespace homeport::cli {
 core::Result<std::optional<std::string>> FindFileInTheWay(const std::string& dir,
                                                           const std::string& last_file);
 
-// Calls `fill` with an empty directory, in which it must create the subdirectory `tree`. Then copies
-// the contents of that subdirectory into `dir`. REQUIRES: no file is in the way.
+// Calls `fill` with an empty directory, in which it must create the subdirectory `tree`. Then
+// copies the contents of that subdirectory into `dir`. REQUIRES: no file is in the way.
 core::Status CreateStaged(const std::string& dir, const std::string& tree,
                           const std::string& last_file,
                           const std::function<core::Status(const std::string& staging)>& fill);

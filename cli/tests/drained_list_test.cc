@@ -32,7 +32,7 @@ TEST_F(DrainedListTest, ItIsMadeBeforeAnybodyIsInIt) {
 }
 
 TEST_F(DrainedListTest, AnotherFileIsNeitherReadNorChanged) {
-  for (const std::string text : {"alice\n", "17x\n", "5\n\n", "-1\n", "99999999999999999999\n"}) {
+  for (const std::string text : {"alice\n", "17x\n", "5 6\n", "-1\n", "99999999999999999999\n"}) {
     ASSERT_TRUE(core::WriteFileAtomically(path_, text).ok());
     EXPECT_EQ(ReadDrainedList(path_).status().code(), core::Code::kBadRequest) << text;
     EXPECT_FALSE(AddToDrainedList(path_, {Uin(1)}).ok()) << text;

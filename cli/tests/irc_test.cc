@@ -66,7 +66,7 @@ TEST(IrcLineTest, JoinsLeavesAndQuits) {
 
 TEST(IrcLineTest, Renames) {
   ExpectLine("=== a is now known as b", Kind::kRename, "a", "b");
-  ExpectLine("=== a[x] is now known as b ", Kind::kRename, "a[x]", "b ");
+  ExpectLine("=== a[x] is now known as b ", Kind::kRename, "a[x]", "b");
   ExpectOther("=== a is now known as ");
   ExpectOther("===  is now known as b");
 }

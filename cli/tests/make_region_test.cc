@@ -61,7 +61,8 @@ TEST_F(MakeRegionTest, ItsDirectoriesAreWholeAndAskForABootstrap) {
   const core::RegionConfig region = NewRegion("tk", core::Incarnation(5), 2, &port_);
   const std::string dir = config_.data + "/tk";
   // Of an addition that ended early.
-  ASSERT_TRUE(core::MakeDirectories(dir + "/old").ok());
+  ASSERT_TRUE(MakeRegion(config_, region, "sh").ok());
+  ASSERT_TRUE(core::WriteFileAtomically(dir + "/old", "left over").ok());
   ASSERT_TRUE(MakeRegion(config_, region, "hk").ok());
   EXPECT_FALSE(core::Exists(dir + "/old"));
   EXPECT_FALSE(core::Exists(dir + ".making"));

@@ -20,7 +20,8 @@ void CollectFlags(const CLI::App& app, std::vector<std::string>* names) {
   }
 }
 
-// Returns a line about the first word that looks like a misspelled command or flag, if there is one.
+// Returns a line about the first word that looks like a misspelled command or flag, if there is
+// one.
 std::string SuggestionFor(const CLI::App& root) {
   std::vector<std::string> flags;
   const CLI::App* command = &root;

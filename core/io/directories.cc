@@ -13,7 +13,8 @@ namespace {
 // Our own trees are shallower. The limit also ends a loop of symbolic links.
 constexpr int kDepthMax = 8;
 
-// Calls `visit` with the relative path of each entry that is not a directory, while it returns true.
+// Calls `visit` with the relative path of each entry that is not a directory, while it returns
+// true.
 Result<bool> VisitFiles(const std::string& root, const std::string& prefix, int depth,
                         const std::function<bool(const std::string&)>& visit) {
   const std::filesystem::path dir = std::filesystem::path(root) / prefix;

@@ -1,6 +1,6 @@
-// Data directories as operators provide them: a directory may be a mount point, hold a file system's
-// lost+found, or be a symbolic link, and so may each directory inside it. Never rename or remove
-// such a directory. Work on what it contains.
+// Data directories as operators provide them: a directory may be a mount point, hold a file
+// system's lost+found, or be a symbolic link, and so may each directory inside it. Never rename or
+// remove such a directory. Work on what it contains.
 #pragma once
 
 #include <optional>

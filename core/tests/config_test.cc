@@ -215,7 +215,7 @@ TEST(ConfigTest, ErrorsNameFileKeyAndWhatWasExpected) {
       {With(Good(), "shards = 8", "shards = true"), ": key shards: expected "},
       {With(Good(), "secret = ", "# "), ": key secret: expected 64 hex digits, found nothing"},
       {With(Good(), "\"aaa", "\"aa"), ": key secret: expected 64 hex digits, found "},
-      {With(Good(), "\"aaa", "\"aaA"), ": key secret: expected 64 hex digits, found "},
+      {With(Good(), "\"aaa", "\"aag"), ": key secret: expected 64 hex digits, found "},
       {With(Good(), "data = \"data\"", "data = \"\""), ": key data: expected a directory"},
       {With(Good(), "shards = 8", "shards = 8\nshard = 9"),
        ": key shard: unknown; the keys here are cluster, data, region, "},

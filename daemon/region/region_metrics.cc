@@ -7,7 +7,7 @@
 
 #include "core/status.h"
 #include "core/version.h"
-#include "daemon/region/region_problems.h"
+#include "daemon/health/region_problems.h"
 
 namespace homeport::router {
 

@@ -1,6 +1,6 @@
 // StoreFlusher: makes the region's store durable when it is asked to, on a thread of its own, and
-// once more at its end. Between flushes it has their small files merged. After a failed write or flush
-// it asks the store to go on.
+// once more at its end. Between flushes it has their small files merged. After a failed write or
+// flush it asks the store to go on.
 #pragma once
 
 #include <atomic>
@@ -25,8 +25,8 @@ class StoreFlusher {
   void Flush();
   // Writes fail (or no longer do): while they fail the store is asked to go on every second.
   void SetFull(bool full);
-  // Returns the error of the last flush, or ok once the store has resumed. The code kCorrupt means that the store will never
-  // accept a write again, so that the process must exit.
+  // Returns the error of the last flush, or ok once the store has resumed. The code kCorrupt means
+  // that the store will never accept a write again, so that the process must exit.
   core::Status failure() const;
 
  private:

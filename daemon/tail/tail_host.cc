@@ -17,7 +17,7 @@
 #include "core/io/files.h"
 #include "core/io/log.h"
 #include "core/os/http.h"
-#include "daemon/region/pulse.h"
+#include "daemon/health/pulse.h"
 #include "daemon/region/region_directory.h"
 #include "daemon/tail/trimmed_tail.h"
 #include "quorum_queue/client/local_grant_store.h"

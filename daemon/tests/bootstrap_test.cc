@@ -249,6 +249,7 @@ TEST_F(BootstrapTest, ARegionThatHasAStoreKeepsIt) {
   Renew("sh");
   Renew("hk");
   ASSERT_TRUE(core::MakeDirectories(cluster_.RegionDir("tk") + "/store").ok());
+  ASSERT_TRUE(core::WriteFileAtomically(cluster_.RegionDir("tk") + "/store/CURRENT", "x").ok());
   const core::Status refused = Begin().get();
   EXPECT_EQ(refused.code(), Code::kBadRequest);
   EXPECT_NE(refused.message().find("is there already"), std::string::npos) << refused;

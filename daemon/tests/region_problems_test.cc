@@ -1,9 +1,9 @@
-#include "daemon/region/region_problems.h"
+#include "daemon/health/region_problems.h"
 
 #include <gtest/gtest.h>
 
 #include "core/io/clock.h"
-#include "daemon/region/pulse.h"
+#include "daemon/health/pulse.h"
 
 namespace homeport::router {
 namespace {

@@ -38,8 +38,8 @@ PageBuffer MakePageBuffer(uint64_t size);
 
 class PageWriter {
  public:
-  // If the file system has no space for a write, `retry` is called. It may wait, and returns whether
-  // to write again. Only a copy-on-write file system needs space to overwrite a page.
+  // If the file system has no space for a write, `retry` is called. It may wait, and returns
+  // whether to write again. Only a copy-on-write file system needs space to overwrite a page.
   explicit PageWriter(std::function<bool()> retry = nullptr);
 
   // Goes on in another file, at `end`. `tail_page`: what stands between the page boundary before

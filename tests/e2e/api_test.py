@@ -350,7 +350,7 @@ def malformed_http(urls, seed):
             (get + b"X: " + b"y" * 20000 + b"\r\n\r\n", 431),
             (get + b"".join(b"X%d: y\r\n" % i for i in range(5000)) + b"\r\n", 431),
             (b"GET /a HTTP/1.1\r\n" + b"a:\r\n" * 5000 + b"\r\n", 431),  # each read ends 3 bytes into a field
-            (b"GET /" + b"a" * 20000 + b" HTTP/1.1\r\n\r\n", 431),
+            (b"GET /" + b"a" * 20000 + b" HTTP/1.1\r\n\r\n", 414),
             (get + b"X: " + b"y" * 8000 + b"\r\n\r\n", 200),
             (b"POST /v1/send HTTP/1.1\r\nContent-Length: 99999999999999999999\r\n\r\n", 400),
             (b"POST /v1/send HTTP/1.1\r\nContent-Length: 600000\r\n\r\n" + b"x" * 600000, 413),

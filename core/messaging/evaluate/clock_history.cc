@@ -64,7 +64,7 @@ void ClockHistory::MergeClosestSpans() {
 WallMs ClockHistory::Cutoff(WallMs period) const {
   const WallMs start = running_ - period;
   const auto lowest = std::find_if(spans_.begin(), std::prev(spans_.end()),
-                                   [&](const Span& span) { return span.until >= start; });
+                                   [&](const Span& span) { return span.until > start; });
   return start + lowest->offset;
 }
 

@@ -1,8 +1,8 @@
 // A fingerprint tells the retry of a request from another request under the same idempotency key.
 //
-// Fingerprints are stored, so the value for a given request must never change. A field that is added
-// to a command may contribute only when it differs from its default. No fingerprint is 0, which
-// stands for a request that release 9b9a805 recorded without one.
+// Fingerprints are stored, so the value for a given request must never change. A field that is
+// added to a command may contribute only when it differs from its default. No fingerprint is 0,
+// which stands for a request that release 9b9a805 recorded without one.
 #pragma once
 
 #include <cstdint>

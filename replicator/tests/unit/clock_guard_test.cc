@@ -51,6 +51,13 @@ TEST_F(ClockGuardTest, NoticesAJumpAcrossARestart) {
   EXPECT_LT(guard_->history().Cutoff(std::chrono::days(30)), written_at);
 }
 
+TEST_F(ClockGuardTest, FindsNoFaultWhenAYoungRegionRestarts) {
+  Pass(std::chrono::seconds(1));
+  Restart();
+  Pass(std::chrono::seconds(5));
+  EXPECT_EQ(guard_->fault(), "");
+}
+
 TEST_F(ClockGuardTest, TakesALateEntryForNoFaultButOneFromTheFuture) {
   Pass(std::chrono::seconds(1));
   guard_->SeeEntry(now_, kOther, wall_ - std::chrono::hours(5));

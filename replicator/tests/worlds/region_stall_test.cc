@@ -17,7 +17,8 @@ class RegionStallTest : public testing::Test {
   }
   core::Status TryToWrite() {
     std::optional<core::CommandResult> result;
-    world_.Try(0, core::PutRecord{alice_, "notes", "key", "value"},
+    world_.Try(0,
+               core::PutRecord{alice_, "notes", std::to_string(++writes_), std::string(1000, 'v')},
                [&](const core::CommandResult& answer) { result = answer; });
     world_.RunUntil([&] { return result.has_value(); }, seconds(10));
     return result ? result->status : core::Status::Io("no response");
@@ -27,6 +28,7 @@ class RegionStallTest : public testing::Test {
     return world_.RunUntil([&] { return !Stall().has_value(); }, seconds(10));
   }
 
+  int writes_ = 0;
   World world_{WorldOptions{}};
   const Uin alice_ = world_.MustCreate(0, AccountKind::kUser, "alice");
 };
@@ -53,7 +55,9 @@ TEST_F(RegionStallTest, AnIdleRegionNoticesThatItHasNoQuorum) {
 
 TEST_F(RegionStallTest, AFullStoreIsNotBlamedOnTheReplicas) {
   world_.store(0).full = true;
-  const core::Status refused = TryToWrite();
+  core::Status refused;
+  // The write buffer hides the full disk for a while.
+  while (refused.ok() && writes_ < 200) refused = TryToWrite();
   EXPECT_EQ(refused.code(), core::Code::kUnavailable);
   EXPECT_NE(refused.message().find("the row store refuses writes"), std::string::npos) << refused;
   EXPECT_EQ(Stall().value_or(WriteStall{}).cause, WriteStall::Cause::kStoreFailing);

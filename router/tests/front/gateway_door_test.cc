@@ -165,16 +165,21 @@ TEST_F(GatewayDoorTest, WhoeverWaitsHearsOfANewGatewayAndAsksAgain) {
   EXPECT_EQ(Answer(Upstream(Ask(1, 42))).replies.size(), 1u);
 }
 
-TEST_F(GatewayDoorTest, DropsAndCountsWhatHasNoNumber) {
+TEST_F(GatewayDoorTest, RefusesAndCountsWhatHasNoNumber) {
   DoorOutput out;
   for (const std::string& bytes :
        {std::string(), std::string("hello!!!"), std::string(100, 'x'),
-        EncodeRequest(1, HelloRequest{}) + "x",  // in which a gateway finds none, and says nothing
+        EncodeRequest(1, HelloRequest{}) + "x",  // in which a gateway finds none
         EncodeRequest(1, core::Send(Uin(1), 1, Uin(2), std::string(300000, 'x')))}) {
     door.OnRequest(At(0), ClientPeer(1), bytes, &out);
   }
   door.OnAnswer("", &out);
-  EXPECT_TRUE(out.requests.empty() && out.replies.empty());
+  EXPECT_TRUE(out.requests.empty());
+  ASSERT_EQ(out.replies.size(), 5u);
+  for (const DoorOutput::Reply& reply : out.replies) {
+    const Response response = DecodeResponse(reply.bytes).value();
+    EXPECT_EQ(std::get<core::Status>(response.body).code(), core::Code::kBadRequest);
+  }
   EXPECT_EQ(door.stats().malformed, 6u);
 }
 

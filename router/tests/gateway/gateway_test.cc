@@ -75,7 +75,7 @@ class GatewayTest : public testing::Test {
 
 // ---- requests that are not requests
 
-TEST_F(GatewayTest, DropsAndCountsWhatHasNoNumber) {
+TEST_F(GatewayTest, RefusesAndCountsWhatHasNoNumber) {
   GatewayOutput out;
   for (const std::string& bytes :
        {std::string(), std::string("hello!!!"), std::string(8, '\0'), std::string(4096, '\xff'),
@@ -83,7 +83,12 @@ TEST_F(GatewayTest, DropsAndCountsWhatHasNoNumber) {
     t.gateway(kSh).Receive(t.now, ClientPeer(1), bytes, &out);
   }
   // Eight zero bytes are a message of no words, without even a root.
-  EXPECT_TRUE(out.replies.empty());
+  ASSERT_EQ(out.replies.size(), 5u);
+  for (const GatewayOutput::Reply& reply : out.replies) {
+    const Response response = DecodeResponse(reply.bytes).value();
+    EXPECT_EQ(response.number, 0u);
+    EXPECT_EQ(std::get<core::Status>(response.body).code(), core::Code::kBadRequest);
+  }
   EXPECT_TRUE(out.commands.empty());
   EXPECT_EQ(t.gateway(kSh).stats().malformed, 5u);
 }

@@ -21,7 +21,7 @@ def parse_error(file: Path, lines: list[str]) -> str | None:
     file.write_text("\n".join(lines) + "\n")
     done = subprocess.run([program("homeportd"), "--config", file, "--region", ABSENT_REGION],
                           capture_output=True, text=True, timeout=60)
-    return None if ABSENT_REGION in done.stderr else done.stderr
+    return None if f"--region {ABSENT_REGION}:" in done.stderr else done.stderr
 
 
 def keys_in(lines: list[str]) -> dict[str, int]:

@@ -40,12 +40,12 @@ TEST(MessagesTest, AnswersARetryWithTheFirstMessage) {
   // In the same entry, in an entry in flight, and when applied.
   const CommandResult first = world.Open(0, shard).Execute(Send(alice, 7, alice, "one"));
   EXPECT_TRUE(first.changed);
-  const CommandResult same_entry = world.Open(0, shard).Execute(Send(alice, 7, alice, "two"));
+  const CommandResult same_entry = world.Open(0, shard).Execute(Send(alice, 7, alice, "one"));
   world.Finish(0, shard);
-  const CommandResult in_flight = world.Open(0, shard).Execute(Send(alice, 7, alice, "three"));
+  const CommandResult in_flight = world.Open(0, shard).Execute(Send(alice, 7, alice, "one"));
   EXPECT_TRUE(world.Open(0, shard).draft_empty());
   world.Settle();
-  const CommandResult applied = world.Run(0, Send(alice, 7, alice, "four"));
+  const CommandResult applied = world.Run(0, Send(alice, 7, alice, "one"));
   for (const CommandResult& retry : {same_entry, in_flight, applied}) {
     EXPECT_TRUE(retry.status.ok());
     EXPECT_FALSE(retry.changed);

@@ -1,4 +1,4 @@
-#include "daemon/region/pulse.h"
+#include "daemon/health/pulse.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/format.h"
-#include "daemon/region/region_problems.h"
+#include "daemon/health/region_problems.h"
 
 namespace homeport::router {
 

@@ -1,4 +1,4 @@
-#include "daemon/region/region_problems.h"
+#include "daemon/health/region_problems.h"
 
 #include <algorithm>
 #include <map>
