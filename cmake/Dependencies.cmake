@@ -37,7 +37,11 @@ add_library(homeport_rocksdb INTERFACE)
 if(HOMEPORT_SANITIZE)  # tsan.supp knows it by the name of the shared library
   target_link_libraries(homeport_rocksdb INTERFACE rocksdb)
 else()
-  target_link_libraries(homeport_rocksdb INTERFACE ${ROCKSDB_ARCHIVE} snappy z bz2 lz4 PkgConfig::ZSTD)
+  # An imported target, so that CMake puts these libraries after the archive on the link line.
+  add_library(rocksdb_archive UNKNOWN IMPORTED)
+  set_target_properties(rocksdb_archive PROPERTIES IMPORTED_LOCATION ${ROCKSDB_ARCHIVE}
+    INTERFACE_LINK_LIBRARIES "snappy;z;bz2;lz4;PkgConfig::ZSTD")
+  target_link_libraries(homeport_rocksdb INTERFACE rocksdb_archive)
 endif()
 
 # Archives, too, of what is called many times for each message: no jump through the loader's table.
