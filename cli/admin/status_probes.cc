@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <fstream>
 #include <map>
 
 #include "cli/common/http_get.h"
@@ -30,6 +31,26 @@ std::string ReadinessOf(const core::RegionConfig& region) {
   const auto answer = HttpGet(region.http, "/readyz", kProbeTimeout);
   if (!answer.ok() || answer->body == "ok\n") return "";
   return answer->body.substr(0, answer->body.find('\n'));
+}
+
+// Returns the error with which the region's daemon last exited, if `homeport up` keeps its log on
+// this machine and the daemon has not started since.
+std::string LastErrorOf(const ClusterConfig& config, const core::RegionConfig& region) {
+  constexpr std::streamoff kTailBytes = 64 << 10;
+  constexpr std::string_view kWhy = " why=";
+  std::string error;
+  for (const char* role : {"all", "region"}) {
+    std::ifstream log(fmt::format("{}/logs/{}-{}.log", config.data, role, region.name),
+                      std::ios::ate);
+    if (!log) continue;
+    log.seekg(std::max<std::streamoff>(0, log.tellg() - kTailBytes));
+    for (std::string line; std::getline(log, line);) {
+      if (line.find(" event=region_started ") != std::string::npos) error.clear();
+      const size_t why = line.find(kWhy, line.find(" event=ended "));
+      if (why != std::string::npos) error = line.substr(why + kWhy.size());
+    }
+  }
+  return error;
 }
 
 void MarkUnusedReplicas(router::Client& client, const core::RegionConfig& region,
@@ -95,6 +116,7 @@ std::vector<Lag> LagsOf(const ClusterConfig& config, const std::vector<RegionPro
     }
   }
   std::vector<Lag> list;
+  list.reserve(lags.size());
   for (auto& [pair, lag] : lags) list.push_back(std::move(lag));
   return list;
 }
@@ -147,6 +169,8 @@ std::vector<RegionProbe> ProbeAll(const Globals& globals, const ClusterConfig& c
       probe.why_not = probe.readiness.empty()
                           ? report.status().message()
                           : "its gateway does not answer, and its daemon says: " + probe.readiness;
+      const std::string error = probe.readiness.empty() ? LastErrorOf(config, region) : "";
+      if (!error.empty()) probe.why_not = "its daemon exited: " + error;
     }
   }
   return probes;

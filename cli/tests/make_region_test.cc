@@ -61,7 +61,9 @@ TEST_F(MakeRegionTest, ItsDirectoriesAreWholeAndAskForABootstrap) {
   const core::RegionConfig region = NewRegion("tk", core::Incarnation(5), 2, &port_);
   const std::string dir = config_.data + "/tk";
   // Of an addition that ended early.
+  const std::string without_it = core::ReadFile(config_.file).value();
   ASSERT_TRUE(MakeRegion(config_, region, "sh").ok());
+  ASSERT_TRUE(core::WriteFileAtomically(config_.file, without_it).ok());
   ASSERT_TRUE(core::WriteFileAtomically(dir + "/old", "left over").ok());
   ASSERT_TRUE(MakeRegion(config_, region, "hk").ok());
   EXPECT_FALSE(core::Exists(dir + "/old"));

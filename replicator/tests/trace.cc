@@ -139,6 +139,13 @@ void TraceAppend(core::Instant now, const quorum_queue::Append& append) {
   }
 }
 
+void TraceRetry(core::Instant now, size_t region, const core::Status& why) {
+  if (!IsTracing()) return;
+  fmt::print("{:.3f} retry after {}: {}\n",
+             std::chrono::duration<double>(now.time_since_epoch()).count(), region + 1,
+             why.ToString());
+}
+
 void TraceTakeover(core::Instant now, const core::Takeover& takeover) {
   if (!IsTracing()) return;
   fmt::print("{:.3f} failover {}: successor {}, cuts", SecondsOf(now), takeover.number,

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "core/messaging/values/takeover.h"
+#include "core/status.h"
 #include "core/time.h"
 #include "quorum_queue/protocol/messages.h"
 
@@ -13,5 +14,7 @@ namespace homeport::replicator {
 // too, so a position may be printed again under a later writer.
 void TraceAppend(core::Instant now, const quorum_queue::Append& append);
 void TraceTakeover(core::Instant now, const core::Takeover& takeover);
+// Prints why `region` refused a command that will be retried.
+void TraceRetry(core::Instant now, size_t region, const core::Status& why);
 
 }  // namespace homeport::replicator

@@ -639,6 +639,7 @@ void World::Do(size_t at, core::Command command, OnDone on_done) {
   Try(at, command, [this, at, command, on_done](const core::CommandResult& result) {
     const core::Code code = result.status.code();
     if (code == core::Code::kMoved) {
+      TraceRetry(now_, at, result.status);
       const size_t home = result.status.home().value() - 1u;
       At(Delay(at, home), [this, home, command, on_done] { Do(home, command, on_done); });
       return;
@@ -648,6 +649,7 @@ void World::Do(size_t at, core::Command command, OnDone on_done) {
       on_done(result);
       return;
     }
+    TraceRetry(now_, at, result.status);
     At(kRetryAfter, [this, at, command, on_done] {
       Do(Answers(at) ? at : Random(nodes_.size()), command, on_done);
     });

@@ -153,12 +153,12 @@ std::string ApiArgs::TakeText(std::string_view key, std::optional<std::string> f
 }
 
 std::string ApiArgs::TakeBytes(std::string_view key, std::string_view base64_key) {
+  taken_.emplace(key);
+  taken_.emplace(base64_key);
   if (Has(key) == Has(base64_key)) {
     Fail(fmt::format("one of {} and {} is needed", key, base64_key));
     return {};
   }
-  taken_.emplace(key);
-  taken_.emplace(base64_key);
   if (Has(key)) return TakeText(key);
   const std::optional<std::string> bytes = core::FromBase64(TakeText(base64_key));
   if (!bytes) Fail(fmt::format("{} is not base64", base64_key));

@@ -244,6 +244,7 @@ def failing_store():
                    lambda: re.search("store_not_flushed.*IO error", log.read_text()))
         c.wait_for("/readyz fails", lambda: region.page("/readyz")[0] != 200, 30)
         c.check(region.status("--check").returncode == 1, "an operator is needed")
+        c.wait_for("status names the store", lambda: "sh/store" in region.status().stdout, 30)
         link = data / "sh/link"
         link.symlink_to(aside)
         link.replace(store)  # A restarting daemon must never find the path missing.

@@ -62,6 +62,10 @@ CommandResult Evaluator::Impl::operator()(const JoinGroup& command) {
   if (FindGroup(command.group).closed) {
     return Refused(Status::Refused("the group is closed: its owner adds members"));
   }
+  if (const Uin owner = view.ResidenceOf(command.group).owner;
+      owner != Uin() && Blocks(owner, command.user)) {
+    return Refused(Status::Refused("the group's owner blocks this user"));
+  }
   result.status = AddTo(command.group, command.user, &result.changed);
   if (result.changed) PostEvent(command.group, command.user, {GroupEventKind::kJoined, {}, {}});
   return result;

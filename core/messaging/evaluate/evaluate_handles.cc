@@ -184,6 +184,13 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
   handle.state = HandleState::kReserved;
   handle.owner = command.owner;
   handle.claim = std::max(static_cast<Claim>(now_ms()), before.has_value() ? before->claim + 1 : 1);
+  // A failover may have made the partition forget a higher claim, if the dead region's clock was
+  // ahead. The owner's home would take a lower one for the claim that the owner released then.
+  const std::string released_key =
+      ReleasedNamesKey(ShardOf(command.owner, options.shards), command.owner);
+  if (const auto released = FindReleased(ReadLive(view.store(), released_key), *folded)) {
+    handle.claim = std::max(handle.claim, released->claim + 1);
+  }
   handle.spelled = command.name;
   handle.since_ms = now_ms();
   // Whoever gives up such a claim leaves the name as it was.

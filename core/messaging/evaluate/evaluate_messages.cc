@@ -3,6 +3,16 @@
 #include "core/messaging/evaluate/evaluator_impl.h"
 
 namespace homeport::core {
+namespace {
+
+Status KeyWasUsed(const SendMessage& command, std::string_view difference) {
+  return Status::Refused(fmt::format(
+      "client message id {} was already used for a message {}, so nothing was sent; use a new id "
+      "for each message, and the same id only to retry it",
+      command.client_message.value(), difference));
+}
+
+}  // namespace
 
 // Messages from user to user.
 
@@ -67,22 +77,22 @@ CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
   if (const auto first = FindRemembered(key); first.has_value()) {
     const bool has_other_recipient = first->to != Uin() && first->to != command.to;
     if (has_other_recipient || !IsRetryOf(first->fingerprint, fingerprint)) {
-      return Refused(Status::Refused(fmt::format(
-          "client message id {} was already used for a message {}, so nothing was sent; use a new "
-          "id for each message, and the same id only to retry it",
-          command.client_message.value(),
-          has_other_recipient ? "to a different recipient" : "with a different body")));
+      return Refused(KeyWasUsed(
+          command, has_other_recipient ? "to a different recipient" : "with a different body"));
     }
     result.message = first->message;
     return result;
   }
   const MastershipEpoch epoch = view.ResidenceOf(command.from).at.epoch;
-  std::optional<Message> survivor;
+  std::optional<SurvivingSends::Survivor> survivor;
   if (epoch.takeover > 0) {
     if (!surviving_sends) {
       surviving_sends.emplace(&view.store(), view.takeovers(), shard(), options.shards);
     }
     survivor = surviving_sends->Find(command.from, command.client_message, command.to);
+  }
+  if (survivor && !IsRetryOf(survivor->fingerprint, fingerprint)) {
+    return Refused(KeyWasUsed(command, "with a different body"));
   }
   const Residence to = view.ResidenceOf(command.to);
   if (Status bad = survivor ? Status() : CheckReceiver(command, to); !bad.ok()) {
@@ -91,9 +101,9 @@ CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
 
   Intent intent;
   intent.kind = command.to_group ? IntentKind::kPost : IntentKind::kDeliver;
-  intent.message =
-      survivor ? *survivor : Message{MessageId(NewId()), command.from, command.client_message,
-                                     now_ms(),           {},           epoch};
+  intent.message = survivor ? survivor->message
+                            : Message{MessageId(NewId()), command.from, command.client_message,
+                                      now_ms(),           {},           epoch};
   intent.message.body = command.body;
   result.message = intent.message.id;
   result.changed = true;

@@ -5,6 +5,7 @@
 
 #include "core/config/config.h"
 #include "core/messaging/entries/intents.h"
+#include "core/messaging/model/fingerprint.h"
 #include "core/messaging/model/keys.h"
 
 namespace homeport::core {
@@ -18,6 +19,13 @@ constexpr size_t kRowsPerQueueMax = 4096;
 constexpr size_t kPendingQueueBytes = 3 + 8;
 constexpr size_t kRolePendingQueueBytes = 3 + 2 + 8;
 constexpr size_t kParkedQueueBytes = 3 + 8;
+
+using Survivor = SurvivingSends::Survivor;
+
+Survivor SurvivorOf(Message message) {
+  const std::string body = std::exchange(message.body, {});
+  return {std::move(message), body.empty() ? 0 : FingerprintOfBody(body)};
+}
 
 }  // namespace
 
@@ -61,27 +69,27 @@ void SurvivingSends::NoteInTransit(std::string_view pending_intent) {
   std::optional<AddressedIntent> pending = DecodePendingIntent(pending_intent);
   if (!pending) return;
   const IntentKind kind = pending->intent.kind;
-  Message& message = pending->intent.message;
+  const Message& message = pending->intent.message;
   const bool is_message =
       kind == IntentKind::kDeliver || kind == IntentKind::kPost || kind == IntentKind::kAccepted;
   if (!is_message || !IsOfDeadRegion(message.id) || ShardOf(message.sender, shards_) != shard_) {
     return;
   }
-  message.body.clear();
+  const Survivor survivor = SurvivorOf(message);
   for (const Uin to : pending->target.users) {
-    in_transit_.try_emplace({message.sender, message.client_message, to}, message);
+    in_transit_.try_emplace({message.sender, message.client_message, to}, survivor);
   }
 }
 
-std::optional<Message> SurvivingSends::Find(Uin sender, ClientMessageId key, Uin to) const {
+std::optional<Survivor> SurvivingSends::Find(Uin sender, ClientMessageId key, Uin to) const {
   if (auto delivered = FindDelivered(sender, key, to)) return delivered;
   const auto found = in_transit_.find({sender, key, to});
   if (found == in_transit_.end()) return std::nullopt;
   return found->second;
 }
 
-std::optional<Message> SurvivingSends::FindDelivered(Uin sender, ClientMessageId key,
-                                                     Uin to) const {
+std::optional<Survivor> SurvivingSends::FindDelivered(Uin sender, ClientMessageId key,
+                                                      Uin to) const {
   const ShardId shard = ShardOf(to, shards_);
   const std::optional<Row> row = ReadRow(store_, RememberedKey(shard, to, sender, key));
   const auto remembered = row && !row->deleted ? DecodeRemembered(row->value) : std::nullopt;
@@ -98,10 +106,9 @@ std::optional<Message> SurvivingSends::FindDelivered(Uin sender, ClientMessageId
     if (const auto item = DecodeInboxItem(bytes.value_or(""))) copy = item->message;
   }
   if (!copy || copy->id != remembered->message) {
-    return Message{remembered->message, sender, key, remembered->at_ms, {}};
+    return SurvivorOf({remembered->message, sender, key, remembered->at_ms, {}});
   }
-  copy->body.clear();
-  return copy;
+  return SurvivorOf(std::move(*copy));
 }
 
 bool SurvivingSends::IsOfDeadRegion(MessageId id) const {

@@ -25,13 +25,17 @@ class SurvivingSends {
   // outlives this object.
   SurvivingSends(const StoreView* store, Takeovers takeovers, ShardId shard, uint16_t shards);
 
-  // Returns the message, without its body, that a dead region accepted under this key for `to`.
-  std::optional<Message> Find(Uin sender, ClientMessageId key, Uin to) const;
+  struct Survivor {
+    Message message;           // Without its body.
+    uint32_t fingerprint = 0;  // Of the body, or 0 if the body is no longer stored.
+  };
+  // Returns the message that a dead region accepted under this key for `to`.
+  std::optional<Survivor> Find(Uin sender, ClientMessageId key, Uin to) const;
 
  private:
   void ScanQueues(ShardId shard, Table table, size_t queue_key_bytes);
   void NoteInTransit(std::string_view pending_intent);
-  std::optional<Message> FindDelivered(Uin sender, ClientMessageId key, Uin to) const;
+  std::optional<Survivor> FindDelivered(Uin sender, ClientMessageId key, Uin to) const;
   bool IsOfDeadRegion(MessageId id) const;
 
   const StoreView& store_;
@@ -39,7 +43,7 @@ class SurvivingSends {
   const ShardId shard_;
   const uint16_t shards_;
   // The messages that were not yet delivered at construction. No new ones can appear later.
-  std::map<std::tuple<Uin, ClientMessageId, Uin>, Message> in_transit_;
+  std::map<std::tuple<Uin, ClientMessageId, Uin>, Survivor> in_transit_;
 };
 
 }  // namespace homeport::core

@@ -319,6 +319,7 @@ class RandomTakeovers {
     if (lives_again_) LiveAgain();
     world_.RunFor(chaos + seconds(1));
     world_.StopChaos();
+    are_links_healed_ = true;
     for (size_t region = 0; region < world_.regions(); ++region) failovers_.SetCut(region, false);
     orders_.LiftAll();
     ASSERT_TRUE(world_.RunUntil([&] { return !failovers_.state().attempt; }, patience_))
@@ -514,6 +515,8 @@ class RandomTakeovers {
         const uint64_t how = world_.Random(3);
         if (how == 0) world_.Kill(region);
         if (how != 1) continue;
+        // Nothing would heal this cut, and a client of the dead region would retry there for ever.
+        if (are_links_healed_) continue;
         for (const size_t other : alive) world_.SetCut(region, other, true);
         failovers_.SetCut(region, true);
       }
@@ -617,6 +620,7 @@ class RandomTakeovers {
   const core::Duration patience_;
   std::map<size_t, size_t> first_lives_;  // which region one was at first
   Instant until_{};
+  bool are_links_healed_ = false;
 };
 
 TEST(RandomTakeoversTest, NothingIsLostNorTwiceWhoeverDiesAndWhateverFails) {
@@ -649,6 +653,12 @@ TEST(TakeoverRegressionTest, AlternatingTailsLoseNoAcknowledgedWrite) {
 TEST(TakeoverRegressionTest, AnEndedClaimGivesNoSecondUserAHandle) {
   Seen seen;
   RandomTakeovers(710768, {}).Run(&seen);
+  EXPECT_GT(seen.names_claimed, 0u);
+}
+
+TEST(TakeoverRegressionTest, AReleaseUnderAFastClockDoesNotEndALaterClaim) {
+  Seen seen;
+  RandomTakeovers(1006770, {}).Run(&seen);
   EXPECT_GT(seen.names_claimed, 0u);
 }
 

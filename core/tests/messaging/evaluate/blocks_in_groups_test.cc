@@ -36,6 +36,12 @@ TEST_F(BlocksInGroupsTest, ABlockedOwnerCannotHandTheGroupToTheBlocker) {
   EXPECT_EQ(Do(1, TransferGroup{group_, mallory_, alice_}).status.code(), Code::kRefused);
 }
 
+TEST_F(BlocksInGroupsTest, ABlockedUserCannotJoinTheBlockersGroup) {
+  const Uin family = world_.NewUinAt(1);
+  EXPECT_TRUE(Do(1, CreateGroup{family, "family", alice_, "Family"}).changed);
+  EXPECT_EQ(Do(1, JoinGroup{family, mallory_}).status.code(), Code::kRefused);
+}
+
 TEST_F(BlocksInGroupsTest, AnOwnerMayLeaveOnceNobodyElseIsLeft) {
   Do(1, JoinGroup{group_, alice_});
   EXPECT_EQ(Do(1, LeaveGroup{group_, mallory_}).status.code(), Code::kRefused);
