@@ -13,6 +13,7 @@
 #include <mutex>
 #include <thread>
 
+#include "cli/common/http_get.h"
 #include "cli/common/output.h"
 #include "cli/coordinator.h"
 #include "cli/daemon_signals.h"
@@ -169,7 +170,9 @@ core::Health ReplicaHost::Ready() const {
   if (server_ == nullptr) return {false, "starts anew"};
   switch (server_->phase()) {
     case quorum_queue::ReplicaPhase::kServing:
-      return {};
+      if (std::string why = server_->WhyStalled(); !why.empty()) return {false, std::move(why)};
+      // It still serves reads, and its group may have a quorum without it.
+      return {true, server_->metrics().full.Value() > 0 ? kReadyButFull : ""};
     case quorum_queue::ReplicaPhase::kRecovering:
       return {false,
               std::string(core::kRecoveringWord) + ": restored from the two others of its group"};

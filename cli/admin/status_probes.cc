@@ -21,8 +21,8 @@ constexpr std::chrono::seconds kRegionTimeout{3};
 ReplicaProbe Probe(const core::ReplicaConfig& replica) {
   const auto answer = HttpGet(replica.http, "/readyz", kProbeTimeout);
   if (!answer.ok()) return {false, answer.status().message()};
-  return {answer->code == 200,
-          answer->code == 200 ? "" : answer->body.substr(0, answer->body.find('\n'))};
+  if (answer->code == 200) return {true, "", answer->body.starts_with(kReadyButFull)};
+  return {false, answer->body.substr(0, answer->body.find('\n'))};
 }
 
 // A daemon that must not serve opens no gateway, but says at /readyz why, and what to do.

@@ -13,6 +13,7 @@ namespace homeport::cli {
 struct ReplicaProbe {
   bool up = false;
   std::string why_not;
+  bool is_full = false;
   bool is_in_use = true;  // False if its group is configured, but retired or not yet added.
 };
 struct RegionProbe {

@@ -36,6 +36,10 @@ class RegionProblems {
     }
     for (size_t i = 0; i < probe.replicas.size(); ++i) {
       const ReplicaProbe& replica = probe.replicas[i];
+      if (replica.is_full) {
+        Add("replica_full", fmt::format("{} replica {} refuses entries: its disk is full", name_,
+                                        region_.NumberOfReplica(i)));
+      }
       if (replica.up || !replica.is_in_use) continue;
       Add("replica_down", fmt::format("{} replica {} is down: {}", name_,
                                       region_.NumberOfReplica(i), replica.why_not));

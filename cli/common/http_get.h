@@ -8,6 +8,9 @@
 
 namespace homeport::cli {
 
+// The body of a replica's /readyz, with the code 200, while it refuses entries.
+inline constexpr const char* kReadyButFull = "ok, but its disk is full";
+
 struct HttpAnswer {
   int code = 0;
   std::string body;

@@ -40,7 +40,8 @@ Result<std::string> NormalizeOrigin(std::string_view given) {
   std::string origin(given);
   std::transform(origin.begin(), origin.end(), origin.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  if (origin == "null") return origin;  // What sandboxed pages and local files send.
+  // Sandboxed pages and local files send these.
+  if (origin == "null" || origin == "file://") return origin;
   const auto refuse = [&](std::string_view why) {
     return Status::BadRequest(fmt::format("\"{}\", {}", given, why));
   };

@@ -4,6 +4,7 @@
 
 #include "core/config/config.h"
 #include "core/io/files.h"
+#include "core/io/log.h"
 
 namespace homeport::core {
 namespace {
@@ -21,14 +22,13 @@ bool HoldsRegionOf(const ClusterConfig& config, const std::filesystem::path& dir
 
 // `homeport init` puts cluster.toml into the data directory and writes that directory's absolute
 // path into it. If the file now lies beside a region's data elsewhere, the directory was moved (the
-// path has no data) or copied (the path has the original, which still names itself).
-bool WasMovedOrCopied(const ClusterConfig& config, const std::filesystem::path& file) {
+// path is gone) or copied (the path has the original, which still names itself). An empty
+// directory at that path may be a volume that is not mounted, so it is not taken for a move.
+bool WasMovedOrCopiedTo(const ClusterConfig& config, const std::filesystem::path& dir) {
   std::error_code ignored;
-  if (file.filename() != "cluster.toml" || !HoldsRegionOf(config, file.parent_path()) ||
-      std::filesystem::equivalent(file.parent_path(), config.data, ignored)) {
+  if (!HoldsRegionOf(config, dir) || std::filesystem::equivalent(dir, config.data, ignored))
     return false;
-  }
-  if (!HoldsRegionOf(config, config.data)) return true;
+  if (!Exists(config.data)) return true;
   const Result<ClusterConfig> original = ReadConfig(config.data + "/cluster.toml");
   return original.ok() && original->data == config.data;
 }
@@ -38,7 +38,14 @@ bool WasMovedOrCopied(const ClusterConfig& config, const std::filesystem::path& 
 Result<ClusterConfig> LoadClusterConfig(const std::string& file) {
   ASSIGN_OR_RETURN(ClusterConfig config, ReadConfig(file));
   const std::filesystem::path path = std::filesystem::absolute(file).lexically_normal();
-  if (WasMovedOrCopied(config, path)) config.data = path.parent_path().string();
+  std::error_code ignored;
+  for (const auto& dir :
+       {path.parent_path(), std::filesystem::canonical(path, ignored).parent_path()}) {
+    if (dir.empty() || !WasMovedOrCopiedTo(config, dir)) continue;
+    LogInfo("data_relocated", {{"configured", config.data}, {"used", dir.string()}});
+    config.data = dir.string();
+    break;
+  }
   return config;
 }
 

@@ -5,9 +5,11 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cstring>
 #include <thread>
 #include <utility>
@@ -23,8 +25,17 @@ SocketAddress CopyOfAddress(const sockaddr* from) {
 }
 
 void PutIpv4First(std::vector<SocketAddress>* addresses) {
-  std::ranges::stable_partition(*addresses,
-                                [](const auto& one) { return one.family() == AF_INET; });
+  std::stable_partition(addresses->begin(), addresses->end(),
+                        [](const auto& one) { return one.family() == AF_INET; });
+}
+
+// Connecting a datagram socket only looks up a route. It sends nothing.
+bool HasRouteTo(const SocketAddress& address) {
+  const int fd = ::socket(address.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return errno != EAFNOSUPPORT;
+  const bool has_route = ::connect(fd, address.raw(), address.size) == 0;
+  ::close(fd);
+  return has_route;
 }
 
 }  // namespace
@@ -59,6 +70,7 @@ Resolved Resolve(const HostAndPort& where) {
   }
   ::freeaddrinfo(found);
   PutIpv4First(&addresses);
+  if (addresses.size() > 1) std::stable_partition(addresses.begin(), addresses.end(), HasRouteTo);
   return addresses;
 }
 

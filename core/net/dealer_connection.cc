@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <zmq.h>
 
+#include <algorithm>
 #include <chrono>
 #include <thread>
 #include <utility>
@@ -12,8 +13,9 @@
 namespace homeport::core {
 namespace {
 
-// Longer than an attempt to connect may take.
+// This doubles with each try, because a try also cancels an attempt that waits for a name server.
 constexpr Duration kReconnectAfterRefusing = std::chrono::seconds(5);
+constexpr int kDoublingsOfWaitMax = 4;
 constexpr Duration kResolveAgainAfter = std::chrono::seconds(2);
 
 }  // namespace
@@ -59,11 +61,13 @@ void DealerConnection::BeforeSend() {
 void DealerConnection::AfterSend(bool was_taken) {
   if (was_taken) {
     refusing_since_.reset();
+    reconnects_ = 0;
     return;
   }
   const Instant now = SteadyNow();
   if (!refusing_since_) refusing_since_ = now;
-  if (now - *refusing_since_ < kReconnectAfterRefusing) return;
+  if (now - *refusing_since_ < kReconnectAfterRefusing * (1 << reconnects_)) return;
+  reconnects_ = std::min(reconnects_ + 1, kDoublingsOfWaitMax);
   refusing_since_ = now;
   Reconnect();
 }

@@ -51,6 +51,7 @@ class DealerConnection {
   Instant resolve_at_;
   bool has_received_ = false;  // Since resolve_at_ was set.
   std::optional<Instant> refusing_since_;
+  int reconnects_ = 0;  // Since the socket last took a message.
 };
 
 }  // namespace homeport::core

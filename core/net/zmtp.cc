@@ -197,6 +197,7 @@ bool ZmtpSession::ReadMetadata(std::string_view properties) {
     const std::string_view value = properties.substr(0, size);
     properties.remove_prefix(size);
     if (HasSameLetters(name, "Socket-Type")) {
+      peer_is_req_ = value == "REQ";
       fits = value == "ROUTER" || (role_ == Role::kRouter && (value == "DEALER" || value == "REQ"));
     } else if (HasSameLetters(name, "Identity")) {
       if (value.size() > kIdentityBytesMax) return false;

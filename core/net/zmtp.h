@@ -50,6 +50,8 @@ class ZmtpSession {
   // As the peer chose it; empty when it did not.
   const std::string& identity() const { return identity_; }
 
+  bool peer_is_req() const { return peer_is_req_; }
+
   // What is said first, at once.
   static std::string_view Greeting();
   // Returns a PING command. The peer must respond to it.
@@ -75,6 +77,7 @@ class ZmtpSession {
   const bool reserves_;
   const Role role_;
   bool more_after_reserved_ = false;
+  bool peer_is_req_ = false;
   State state_ = State::kGreeting;
   std::string identity_;
   std::string rest_;      // of what came, the part of a step

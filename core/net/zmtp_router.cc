@@ -49,13 +49,14 @@ struct Connection {
 };
 
 // Removes the frames that a REQ socket puts before a request, and returns them: an empty frame, and
-// before that a request id if the socket has ZMQ_REQ_CORRELATE.
-Frames TakeEnvelope(Frames* message) {
+// before that a request id if the socket has ZMQ_REQ_CORRELATE. A proxy's routing frame
+// looks the same but must not be taken, because a connection has only one envelope at a time.
+Frames TakeEnvelope(Frames* message, bool is_from_req) {
   constexpr size_t kRequestIdBytesMax = 255;
   size_t count = 0;
   if (message->size() > 1 && (*message)[0].size() == 0) {
     count = 1;
-  } else if (message->size() > 2 && (*message)[1].size() == 0 &&
+  } else if (is_from_req && message->size() > 2 && (*message)[1].size() == 0 &&
              (*message)[0].size() <= kRequestIdBytesMax) {
     count = 2;
   }
@@ -221,7 +222,9 @@ bool ZmtpRouter::Impl::Take(uint64_t number, Connection& connection, std::string
   if (connection.id.empty() && connection.session.ready()) is_good = Identify(number, connection);
   if (!connection.id.empty()) {
     for (ZmtpSession::Message& message : messages) {
-      if (options.serves_req) connection.envelope = TakeEnvelope(&message);
+      if (options.serves_req) {
+        connection.envelope = TakeEnvelope(&message, connection.session.peer_is_req());
+      }
       received.emplace_back(connection.id, std::move(message));
     }
   }

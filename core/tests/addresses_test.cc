@@ -25,6 +25,7 @@ TEST(AddressesTest, ResolvesBothFamilies) {
 TEST(AddressesTest, NormalizesOriginsAsBrowsersSendThem) {
   EXPECT_EQ(NormalizeOrigins("HTTPS://Chat.Example:443/ ,http://a:81").value(),
             "https://chat.example, http://a:81");
+  EXPECT_EQ(NormalizeOrigins("file://").value(), "file://");
   for (const char* text : {"chat.example", "https://*.example", "https://chat.example/app"}) {
     EXPECT_FALSE(NormalizeOrigins(text).ok()) << text;
   }

@@ -331,6 +331,35 @@ TEST(ConfigTest, LoadReadsTheFileAndNamesAMissingOne) {
   std::filesystem::remove(file);
 }
 
+TEST(ConfigTest, FollowsAMovedDirectoryButNotAVolumeThatIsNotMounted) {
+  namespace fs = std::filesystem;
+  const std::string top = testing::TempDir() + "homeport-moved-" + std::to_string(getpid());
+  fs::create_directories(top + "/here/sh");
+  std::ofstream(top + "/here/sh/IDENTITY") << "x";
+  std::ofstream(top + "/here/any.toml") << With(Good(), "\"data\"", '"' + top + "/there\"");
+  fs::create_symlink(top + "/here/any.toml", top + "/link.toml");
+  for (const char* file : {"/here/any.toml", "/link.toml"}) {
+    EXPECT_TRUE(fs::equivalent(LoadClusterConfig(top + file)->data, top + "/here")) << file;
+  }
+  fs::create_directory(top + "/there");
+  EXPECT_TRUE(fs::equivalent(LoadClusterConfig(top + "/here/any.toml")->data, top + "/there"));
+  fs::remove_all(top);
+}
+
+TEST(ConfigTest, KeepsListenAddressesWhenItIsWrittenAgain) {
+  ClusterConfig config = ParseClusterConfig(Good(), kFile).value();
+  config.regions[0].gateway_listen = "tcp://[::]:1";
+  config.regions[0].api_listen = "[::]:2";
+  config.regions[0].api_url = "https://sh.chat.example";
+  config.regions[0].replicas[1].http_listen = "0.0.0.0:3";
+  const RegionConfig region = ParseClusterConfig(FormatClusterConfig(config), kFile)->regions[0];
+  EXPECT_EQ(region.ListenGateway(), "tcp://[::]:1");
+  EXPECT_EQ(region.ListenApi(), "[::]:2");
+  EXPECT_EQ(region.ListenHttp(), region.http);
+  EXPECT_EQ(region.api_url, "https://sh.chat.example");
+  EXPECT_EQ(region.replicas[1].ListenHttp(), "0.0.0.0:3");
+}
+
 // A shard that moves loses its users: these numbers may never change.
 TEST(ShardTest, ShardIsFixedForEver) {
   EXPECT_EQ(ShardOf(Uin(0), 1024), ShardId(217));

@@ -32,6 +32,7 @@ constexpr uint64_t kSmallRecordBytes = 64 << 10;  // as SegmentLog's reserve
 constexpr Duration kPollEvery = std::chrono::milliseconds(50);
 constexpr Duration kTickEvery = std::chrono::seconds(1);
 constexpr Duration kSpaceRetryEvery = std::chrono::milliseconds(20);
+constexpr Duration kStuckAfter = std::chrono::seconds(5);
 // News of what is committed and trimmed wait so long for records that somebody waits for: a sync
 // costs all who share the disk.
 constexpr Duration kNewsWait = std::chrono::milliseconds(10);
@@ -84,6 +85,11 @@ class ReplicaServerOnDisk final : public ReplicaServer {
   const Identity& identity() const override { return identity_; }
   const RecoveryReport& recovery() const override { return recovery_; }
   const ReplicaMetrics& metrics() const override { return metrics_; }
+  std::string WhyStalled() const override {
+    if (waited_for_space_) return "its disk is full, and a write waits for space";
+    const bool is_stuck = core::SteadyNow() - turned_at_.load() > kStuckAfter;
+    return is_stuck ? "its event loop is stuck, probably waiting for its disk" : "";
+  }
   ReplicaPhase phase() const override { return phase_; }
 
  private:
@@ -140,7 +146,8 @@ class ReplicaServerOnDisk final : public ReplicaServer {
   uint64_t unsynced_records_ = 0;
   uint64_t unsynced_bytes_ = 0;
   const std::atomic<bool>* stop_ = nullptr;  // The argument of Run.
-  bool waited_for_space_ = false;
+  std::atomic<bool> waited_for_space_ = false;
+  std::atomic<Instant> turned_at_ = core::SteadyNow();
   bool full_ = false;
   Instant next_space_try_{};
   Instant next_tick_{};
@@ -192,7 +199,7 @@ Status ReplicaServerOnDisk::OpenLog() {
 // disk. Returns false if the process is to end instead.
 bool ReplicaServerOnDisk::WaitForSpace() {
   if (stop_ == nullptr || *stop_) return false;
-  if (!std::exchange(waited_for_space_, true)) {
+  if (!waited_for_space_.exchange(true)) {
     core::LogWarn("replica_full", {{"reason", "a write waits for space in " + options_.dir}});
     metrics_.full.Set(1);
   }
@@ -221,8 +228,9 @@ void ReplicaServerOnDisk::Run(const std::atomic<bool>& stop) {
   poller.Add(socket_->pollable());
   stop_ = &stop;
   while (!stop.load(std::memory_order_relaxed) && !amnesiac_) {
-    if (std::exchange(waited_for_space_, false)) metrics_.full.Set(full_ ? 1 : 0);
+    if (waited_for_space_ && waited_for_space_.exchange(false)) metrics_.full.Set(full_ ? 1 : 0);
     const Instant now = core::SteadyNow();
+    turned_at_.store(now, std::memory_order_relaxed);
     if (now >= next_tick_) OnTick(now);
     const bool received = Drain(now);
     if (received) Step(now, TurnEnd{});

@@ -61,6 +61,8 @@ class ReplicaServer {
   virtual void Run(const std::atomic<bool>& stop) = 0;
   // From any thread.
   virtual ReplicaPhase phase() const = 0;
+  // Returns why the replica responds to nothing at present, or an empty string. Thread safe.
+  virtual std::string WhyStalled() const { return ""; }
 
   virtual const std::string& endpoint() const = 0;  // with the real port
   virtual const Identity& identity() const = 0;

@@ -1,5 +1,6 @@
 #include "router/front/front_hub.h"
 
+#include <boost/algorithm/string/predicate.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
 #include <utility>
@@ -195,7 +196,7 @@ std::optional<std::string> FrontHub::AllowedOrigin(std::string_view origin) cons
     std::string_view one = allowed.substr(0, comma);
     while (one.starts_with(' ')) one.remove_prefix(1);
     while (one.ends_with(' ')) one.remove_suffix(1);
-    if (one == origin) return std::string(origin);
+    if (boost::algorithm::iequals(one, origin, std::locale::classic())) return std::string(origin);
     allowed.remove_prefix(std::min(comma + 1, allowed.size()));
   }
   return std::nullopt;

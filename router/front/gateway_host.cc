@@ -6,6 +6,7 @@
 #include <prometheus/registry.h>
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 #include "core/config/advertised.h"
@@ -40,7 +41,8 @@ constexpr Duration kLookEvery = std::chrono::seconds(1);
 constexpr Duration kSilentMax = std::chrono::seconds(5);
 constexpr uint64_t kClientQueueBytesMax = 4 << 20;  // replies (region_host.cc)
 constexpr uint64_t kUnsentBytesMax = 64 << 20;      // requests
-constexpr uint64_t kOwnNumber = 0;                  // of no client's request
+// Requests of its own count from here, and those that it passes on count from 1.
+constexpr uint64_t kFirstOwnNumber = uint64_t{1} << 63;
 
 class GatewayHostImpl final : public GatewayHost {
  public:
@@ -103,11 +105,29 @@ class GatewayHostImpl final : public GatewayHost {
     for (int i = 0; i < kTakenPerTurn && upstream_->Receive(&frames); ++i) {
       heard_ = now.time_since_epoch().count();
       std::string bytes(frames.size() == 1 ? frames[0].view() : "");
-      if (NumberOf(bytes) != kOwnNumber) door_.OnAnswer(std::move(bytes), &output_);
+      if (NumberOf(bytes) >= kFirstOwnNumber) {
+        TakeReport(bytes);
+      } else {
+        door_.OnAnswer(std::move(bytes), &output_);
+      }
     }
     if (reconnects_->Take()) door_.Reconnected(&output_);
     SendReplies();
     output_ = {};
+  }
+  void TakeReport(const std::string& bytes) {
+    const auto response = DecodeResponse(bytes);
+    const auto* report = response.ok() ? std::get_if<RegionReport>(&response->body) : nullptr;
+    if (report == nullptr) return;
+    core::Health health;
+    if (!report->problems.empty() && report->problems[0].stops_writes) {
+      health = {false, fmt::format("{}{}: {}", core::kNoWritesPrefix, report->problems[0].cause,
+                                   report->problems[0].detail)};
+    } else if (!report->ready) {
+      health = {false, fmt::format("region {} is not ready", options_.region)};
+    }
+    const std::lock_guard lock(mutex_);
+    region_health_ = std::move(health);
   }
   // What cannot be sent is asked for again by the client. ZeroMQ bounds its queue by the number of
   // messages alone; it lets go of their bytes when they are written.
@@ -133,7 +153,7 @@ class GatewayHostImpl final : public GatewayHost {
   void Look(Instant now) {
     next_look_ = now + kLookEvery;
     door_.Tick(now);
-    upstream_->Send({core::SharedBytes(EncodeRequest(kOwnNumber, HelloRequest{}))});
+    upstream_->Send({core::SharedBytes(EncodeRequest(next_own_number_++, StatusRequest{}))});
     const DoorStats& stats = door_.stats();
     RaiseTo("requests_total", "Requests passed on, or refused.", stats.requests);
     RaiseTo("answers_total", "Answers passed back.", stats.answers);
@@ -162,7 +182,10 @@ class GatewayHostImpl final : public GatewayHost {
   // From the HTTP server's threads.
   core::Health Ready() const {
     const int64_t heard = heard_;
-    if (heard != 0 && SteadyNow().time_since_epoch() - Duration(heard) < kSilentMax) return {};
+    if (heard != 0 && SteadyNow().time_since_epoch() - Duration(heard) < kSilentMax) {
+      const std::lock_guard lock(mutex_);
+      return region_health_;
+    }
     return {false, fmt::format("the gateway of region {} does not answer", options_.region)};
   }
 
@@ -178,6 +201,9 @@ class GatewayHostImpl final : public GatewayHost {
   std::unique_ptr<core::Reconnects> reconnects_;
   core::Poller poller_;
   std::atomic<int64_t> heard_ = 0;
+  mutable std::mutex mutex_;
+  core::Health region_health_;  // As the region last reported it. Guarded by mutex_.
+  uint64_t next_own_number_ = kFirstOwnNumber;
   Instant next_look_;
   std::unique_ptr<HttpFront> front_;
   std::unique_ptr<core::HttpServer> http_;  // last: its threads ask the above

@@ -53,7 +53,7 @@ homeport_e2e_test(names_conflict names_conflict_test.py SLOW SECONDS 20 TIMEOUT 
 homeport_e2e_test(names_failover names_failover_test.py SLOW SECONDS 100 TIMEOUT 600)
 homeport_e2e_test(old_copy old_copy_test.py SLOW SECONDS 35 TIMEOUT 600)
 homeport_e2e_test(outage_local outage_test.py SLOW SECONDS 40
-  ARGS full_store failing_store stuck_loop)
+  ARGS full_store failing_store stuck_loop standalone_gateway)
 homeport_e2e_test(replace replace_test.py SLOW SECONDS 40 TIMEOUT 900)
 homeport_e2e_test(return return_test.py SLOW SECONDS 100 TIMEOUT 600)
 homeport_e2e_test(silent_peers silent_peers_test.py SLOW SECONDS 90 TIMEOUT 600)

@@ -62,6 +62,8 @@ def story(cluster):
         number += 1
         c.check(number < 5000, "the disk never became full")
     print(f"full after {len(acknowledged)} messages")
+    c.wait_for("status names the full replicas", lambda: {"replica_full", "replicas_full"} <= {
+        problem["cause"] for problem in cluster.json("status")["problems"]})
     got = numbers(cluster)
     c.check([n for n in got if n != number] == acknowledged, f"reads go on: {len(got)} of {len(acknowledged)}")
     c.wait_for("stores meet the full disk", lambda: stays_full(cluster, ballast), 120)

@@ -217,6 +217,10 @@ def check_zeromq_clients(endpoint):
     with zmq_client(endpoint, b"REQ") as sock:  # ZMQ_REQ_CORRELATE adds a request id.
         for number in (1, 2):
             check_hello(sock, [struct.pack("<I", 1000 + number), b""], number)
+    with zmq_client(endpoint, b"DEALER") as proxy:  # A response must never reach the wrong client.
+        proxy.sendall(zmtp.message(b"alice", b"", hello_request(1)))
+        *returned, response = receive_frames(proxy)
+        c.check(not returned and read_response(response)[0] == RESPONSE_ERROR, response)
     for kind, envelope in ((b"DEALER", []), (b"REQ", [b""])):
         for request in ([b'{"hello": {}}'], [b""], [hello_request(1)[:-8]], [b"two", b"frames"]):
             with zmq_client(endpoint, kind) as sock:

@@ -22,6 +22,7 @@ import api
 import api_cluster
 import cluster as c
 import disks
+from directories_test import Daemon
 
 ALERTS = pathlib.Path(__file__).resolve().parents[2] / "docker/prometheus/alerts.yml"
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
@@ -295,6 +296,19 @@ def check_death_needs_operator(role, replica, cause):
         c.check(region.page("/readyz")[0] == 200, "a load balancer keeps using the region")
 
 
+def standalone_gateway():
+    with running(new_cluster()) as region:
+        log = pathlib.Path(region.cluster.root, "gateway.log")
+        with Daemon(region.cluster, "--region", "sh", "--role", "gateway", "--log-file", log,
+                    "--gateway", "tcp://127.0.0.1:0", "--api", "127.0.0.1:0",
+                    "--http", "127.0.0.1:0") as gateway:
+            gateway.wait_for("it starts", lambda: log.exists() and " http=" in log.read_text())
+            region.http = re.search(r" http=(\S+)", log.read_text())[1]
+            with paused(region.pid("replica", 2), region.pid("replica", 3)):
+                region.wait_for_cause("no_quorum")
+            c.wait_for("/readyz succeeds", lambda: region.page("/readyz")[0] == 200)
+
+
 def dead_replica():
     check_death_needs_operator("replica", 2, "replica_down")
 
@@ -306,7 +320,7 @@ def dead_coordinator():
 def main():
     cases = {case.__name__: case for case in (
         no_quorum, full_store, failing_store, lost_lease, stuck_loop, dead_replica,
-        dead_coordinator, restart)}
+        dead_coordinator, restart, standalone_gateway)}
     for name in sys.argv[1:] or cases:
         began = time.monotonic()
         cases[name]()

@@ -209,6 +209,8 @@ def json_bodies(cluster):
                         (b'{"text": "private\x01"}', "control character"),
                         (b'{"form": "1", "to": "2", "client_message_id": "1", "text": "private"}',
                          "did you mean from?"),
+                        (b'{"from": "1", "to": "2", "client_message_id": "1", "txet": "private"}',
+                         "did you mean text?"),
                         (b"[" * 20000, "nested deeper")):
         status, response = api.Api(address).post("/v1/send", body)
         said = json.dumps(response)

@@ -609,5 +609,15 @@ TEST(HandlesTest, PartitionsAreSpreadOverTheRegionsTheyAreBornIn) {
   EXPECT_FALSE(IsHandlePartition(Uin(MakeId(Incarnation(1), kIdCountersEnd - 1))));
 }
 
+TEST_F(EvaluateHandlesTest, AClaimIsAboveOneThatThePartitionForgotAndItsOwnerReleased) {
+  constexpr Claim kFromAFastClock = Claim{1} << 45;
+  WriteBatch batch;
+  const std::string released = WithReleased(std::nullopt, name_, {kFromAFastClock, bob_, {}});
+  batch.Put(ReleasedNamesKey(ShardOf(alice_, kShards), alice_),
+            EncodeRow({{}, Version(1)}, false, released));
+  ASSERT_TRUE(world_.store(0).Write(batch).ok());
+  EXPECT_GT(Reserve(0, alice_).number, kFromAFastClock);
+}
+
 }  // namespace
 }  // namespace homeport::core
