@@ -238,6 +238,22 @@ void Evaluator::Impl::Confirm(Uin partition, const HandleNews& news) {
   }
   Handle owned{HandleState::kOwned, news.owner, news.claim, news.spelled, now_ms()};
   owned.takeover = view.ResidenceOf(news.owner).at.epoch.takeover;
+  // A forwarded confirmation can survive a failover that lost the entry in which the owner took the
+  // handle. So unless the owner's row here agrees, the handle stays reserved and its owner is asked.
+  if (owned.takeover > 0 &&
+      !core::HandlesOf(view.store(), options.shards, news.owner).Has(news.name)) {
+    Handle unsure = before;
+    unsure.owner = news.owner;
+    unsure.claim = news.claim;
+    unsure.spelled = news.spelled;
+    if (!is_claimed) {
+      unsure.state = HandleState::kReserved;
+      unsure.since_ms = now_ms();
+    }
+    // The row may only be late. AskAboutClaims asks again after a pause.
+    if (news.asked && before.state == HandleState::kReserved) return;
+    return AskOwner(partition, news.name, std::move(unsure));
+  }
   PutHandle(partition, news.name, owned);
   for (const HandleClaim& other : before.others) {
     if (other.owner == news.owner) continue;

@@ -662,6 +662,12 @@ TEST(TakeoverRegressionTest, AReleaseUnderAFastClockDoesNotEndALaterClaim) {
   EXPECT_GT(seen.names_claimed, 0u);
 }
 
+TEST(TakeoverRegressionTest, AConfirmationThatOutlivesItsEntryMakesNoOwner) {
+  Seen seen;
+  RandomTakeovers(2001015, {}).Run(&seen);
+  EXPECT_GT(seen.names_claimed, 0u);
+}
+
 // ---- each rule left out is noticed
 
 TEST(PlantedTakeoverBugTest, WhoIsNotBornYetIsBornNowhereWhenBirthsAreForgotten) {
