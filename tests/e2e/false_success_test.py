@@ -50,6 +50,7 @@ def reused_message_ids(cluster):
     check_only_retries_succeed()
     cluster.run("send", "--from", "cat", "--id", 1, "--to", "ann", "each user has their own ids")
     c.wait_for("all regions are equal", cluster.equal)
+    c.wait_for("ben receives the message", lambda: any(texts(cluster, "ben")))
     sent = [text for text in texts(cluster, "ben") + texts(cluster, "cat") if text]
     c.check(sent == ["hello"], f"only the first message was sent: {sent}")
 

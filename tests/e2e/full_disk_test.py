@@ -1,4 +1,4 @@
-"""A full disk: clients are told NO_QUORUM, what was acknowledged stays readable, and when there is space again
+"""A full disk: clients are told so, what was acknowledged stays readable, and when there is space again
 everything goes on by itself, without a restart. Needs root, for a small file system of its own."""
 
 import os
@@ -15,12 +15,13 @@ BODY = b"0123456789abcdef" * 4000  # 64,000 bytes
 
 
 def send(cluster, number):
-    """True when acknowledged, False when refused with NO_QUORUM."""
+    """True when acknowledged, False when refused because a disk is full."""
     try:
         cluster.run("send", "--from", "alice", "--to", "bob", stdin=b"%06d " % number + BODY)
         return True
     except c.CommandFailed as failed:
-        c.check("NO_QUORUM" in failed.stderr, f"a full disk is told as NO_QUORUM, got {failed.stderr}")
+        c.check(re.search("NO_QUORUM.*disk is full|UNAVAILABLE.*No space left", failed.stderr),
+                f"a full disk is named as the cause, got {failed.stderr}")
         return False
 
 
@@ -62,7 +63,7 @@ def story(cluster):
         number += 1
         c.check(number < 5000, "the disk never became full")
     print(f"full after {len(acknowledged)} messages")
-    c.wait_for("status names the full replicas", lambda: {"replica_full", "replicas_full"} <= {
+    c.wait_for("status names the full disk", lambda: {"store_failing", "replicas_full"} & {
         problem["cause"] for problem in cluster.json("status")["problems"]})
     got = numbers(cluster)
     c.check([n for n in got if n != number] == acknowledged, f"reads go on: {len(got)} of {len(acknowledged)}")

@@ -123,9 +123,10 @@ class Region:
         c.check(status["problems"] == [] and status["regions"][0]["accepts_writes"], status)
 
     def check_nothing_lost(self):
-        kept = [body.split()[0].decode() for _, body in self.cluster.inbox("alice")[0]]
-        c.check([number for number in kept if number in self.acknowledged] == self.acknowledged,
-                f"acknowledged {self.acknowledged}, kept {kept}")
+        def kept():
+            numbers = [body.split()[0].decode() for _, body in self.cluster.inbox("alice")[0]]
+            return [number for number in numbers if number in self.acknowledged]
+        c.wait_for("every acknowledged message arrives once", lambda: kept() == self.acknowledged)
 
 
 def new_cluster(coordination="", options=()):

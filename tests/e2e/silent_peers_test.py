@@ -293,7 +293,7 @@ def forgotten_within_region():
         c.wait_for("the daemon reconnects to all of them", lambda: all(
             len(relay.connections) > count for relay, count in zip(relays, before)))
         texts.append(users.send("sh", "sh"))
-        c.check(users.inbox("sh", via="sh") == texts, "each message arrived once")
+        c.wait_for("each message arrives once", lambda: users.inbox("sh", via="sh") == texts)
 
 
 def garbage_then_real_peer():

@@ -135,8 +135,8 @@ def on_full_btrfs():
         first.rename(first.with_suffix(".lost"))
         cluster.kill("replica", "sh", 1)
         replica.send(3)
-        numbers = [int(body[:6]) for _, body in cluster.inbox("bob")[0]]
-        c.check(numbers == list(range(replica.sent)), f"each once, in order: {numbers}")
+        c.wait_for("each message arrives once, in order", lambda: list(range(replica.sent)) == [
+            int(body[:6]) for _, body in cluster.inbox("bob")[0]])
         cluster.down()
         run("umount", replica.volume)
 

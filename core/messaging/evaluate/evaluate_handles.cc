@@ -239,7 +239,7 @@ void Evaluator::Impl::Confirm(Uin partition, const HandleNews& news) {
   Handle owned{HandleState::kOwned, news.owner, news.claim, news.spelled, now_ms()};
   owned.takeover = view.ResidenceOf(news.owner).at.epoch.takeover;
   // A forwarded confirmation can survive a failover that lost the entry in which the owner took the
-  // handle. So unless the owner's row here agrees, the handle stays reserved and its owner is asked.
+  // handle. So unless the owner's row here agrees, it stays reserved and its owner is asked.
   if (owned.takeover > 0 &&
       !core::HandlesOf(view.store(), options.shards, news.owner).Has(news.name)) {
     Handle unsure = before;
