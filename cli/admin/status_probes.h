@@ -18,24 +18,24 @@ struct ReplicaProbe {
 };
 struct RegionProbe {
   std::optional<router::RegionReport> report;
-  std::string why_not;    // when there is no report
+  std::string why_not;    // Why there is no report.
   std::string readiness;  // If there is no report: the first line of its /readyz, if it has one.
   std::vector<ReplicaProbe> replicas;
 };
 struct Lag {
   std::string at;
   std::string of;
-  uint64_t committed = 0;    // of all shards together
-  uint64_t entries = 0;      // of them not applied
-  double seconds = 0;        // age of the newest entry applied, while there are newer ones
-  int64_t heard_ms_ago = 0;  // longest silence of its streams; -1: never heard
+  uint64_t committed = 0;    // Committed entries, summed over all shards.
+  uint64_t entries = 0;      // Committed entries that are not applied yet.
+  double seconds = 0;        // The age of the newest applied entry, while newer ones exist.
+  int64_t heard_ms_ago = 0;  // The longest silence of any stream, or -1 if one was never heard.
 };
 
-// What a dead region had beyond its cuts.
+// The state of a failed region's tail: the entries beyond its cuts.
 struct TailLook {
-  bool told = false;   // by its heir
-  bool known = false;  // its disks give it out
-  uint64_t left = 0;   // entries that its heir has not read
+  bool told = false;   // The successor region reports on the tail.
+  bool known = false;  // The failed region's replicas serve the tail, so its length is known.
+  uint64_t left = 0;   // Entries that the successor has not reconciled.
 };
 
 // Returns one probe for each region, in the order of the configuration.

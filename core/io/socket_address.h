@@ -29,8 +29,9 @@ using Resolved = Result<std::vector<SocketAddress>>;
 // Returns whether `host` is an address or "*", so that resolving it needs no name server.
 bool IsNumericHost(const std::string& host);
 
-// Returns at least one address, IPv4 before IPv6, or kIo if the name is unknown. "*" means
-// 0.0.0.0. The call blocks for as long as the name server is silent.
+// Returns at least one address, or kIo if the name is unknown. Addresses with a route come first,
+// and then IPv4 comes before IPv6. "*" means 0.0.0.0. The call blocks for as long as the name
+// server is silent.
 Resolved Resolve(const HostAndPort& where);
 // Runs Resolve on a thread of its own. Destroying the future does not wait for that thread.
 std::future<Resolved> ResolveInBackground(const HostAndPort& where);

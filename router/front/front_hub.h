@@ -8,6 +8,7 @@
 #include <prometheus/gauge.h>
 
 #include <boost/asio/io_context.hpp>
+#include <chrono>
 #include <functional>
 #include <map>
 #include <memory>
@@ -23,6 +24,10 @@
 #include "router/requests/token_bucket.h"
 
 namespace homeport::router {
+
+// How long an HTTP or WebSocket connection may be idle, and how long closing one may take.
+inline constexpr std::chrono::seconds kQuietMax{60};
+inline constexpr std::chrono::seconds kCloseMax{2};
 
 struct FrontMeters {
   explicit FrontMeters(const HttpFrontOptions& options);

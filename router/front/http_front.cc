@@ -11,10 +11,8 @@
 #include <boost/asio/write.hpp>
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
-#include <boost/beast/websocket.hpp>
-#include <deque>
+#include <boost/beast/websocket/rfc6455.hpp>
 #include <thread>
-#include <unordered_map>
 #include <utility>
 
 #include "core/check.h"
@@ -24,8 +22,8 @@
 #include "core/net/listen_address.h"
 #include "router/api/api.h"
 #include "router/api/http_rules.h"
-#include "router/api/stream_session.h"
 #include "router/front/front_hub.h"
+#include "router/front/websocket_stream.h"
 #include "router/requests/token_bucket.h"
 
 namespace homeport::router {
@@ -47,9 +45,6 @@ namespace {
 constexpr size_t kHeadBytesMax = 8 << 10;
 constexpr size_t kBufferBytesMax = 16 << 10;  // of what is read and not yet parsed
 constexpr size_t kConnectionsPerRate = 100;   // of one address, for each of api_rate
-constexpr auto kQuietMax = std::chrono::seconds(60);
-constexpr auto kHandshakeMax = std::chrono::seconds(10);
-constexpr auto kCloseMax = std::chrono::seconds(2);
 constexpr auto kShutdownMax = std::chrono::milliseconds(500);
 constexpr size_t kLingerBytesMax = 4 << 20;
 constexpr size_t kReadAheadBytes = 512;  // at once, while a request is held
@@ -108,158 +103,6 @@ class Place {
   FrontHub* const hub_;
   const uint64_t address_;
   const Counted counted_;
-};
-
-// ---- WebSocket
-
-class Stream final : public OpenStream, public std::enable_shared_from_this<Stream> {
- public:
-  Stream(FrontHub* hub, std::shared_ptr<Place> place, beast::tcp_stream stream,
-         const ConnectionBucket& bucket)
-      : hub_(hub),
-        place_(std::move(place)),
-        counted_(hub->meters.streams),
-        socket_(std::move(stream)),
-        session_({}, &hub->options.config, bucket),
-        timer_(hub->io) {}
-  ~Stream() override { hub_->streams.erase(this); }
-  Stream(const Stream&) = delete;
-  Stream& operator=(const Stream&) = delete;
-
-  void CloseForShutdown() override { Close({1001, "the server is shutting down"}); }
-
-  void Start(const http::request<http::string_body>& request) {
-    // The stream's own time-outs take over: a ping each half of idle_timeout.
-    beast::get_lowest_layer(socket_).expires_never();
-    socket_.set_option(websocket::stream_base::timeout{kHandshakeMax, kQuietMax, true});
-    socket_.read_message_max(kApiBodyBytesMax);
-    socket_.auto_fragment(false);
-    socket_.set_option(websocket::stream_base::decorator([](websocket::response_type& response) {
-      response.set(http::field::date, HttpDate(core::WallNow()));
-    }));
-    socket_.async_accept(request, [self = shared_from_this()](error_code failed) {
-      if (failed) return;
-      self->hub_->streams.insert(self.get());
-      self->Read();
-    });
-  }
-
- private:
-  void Read() {
-    socket_.async_read(buffer_, [self = shared_from_this()](error_code failed, size_t) {
-      if (failed) return self->Gone();
-      self->OnMessage();
-      if (!self->closing_) self->Read();
-    });
-  }
-  void OnMessage() {
-    hub_->meters.messages.Increment();
-    StreamOutput out;
-    if (!socket_.got_text()) {
-      session_.OnClosed(&out);
-      out.close = {1003, "text only"};
-    } else {
-      const auto bytes = buffer_.data();
-      session_.OnText(SteadyNow(), {static_cast<const char*>(bytes.data()), bytes.size()}, &out);
-    }
-    buffer_.clear();
-    buffer_.shrink_to_fit();
-    CarryOut(out);
-  }
-  void CarryOut(StreamOutput& out) {
-    for (const uint64_t token : out.cancels) {
-      if (const auto at = numbers_.find(token); at != numbers_.end()) {
-        hub_->Cancel(at->second);
-        numbers_.erase(at);
-      }
-    }
-    for (StreamOutput::Ask& ask : out.asks) {
-      numbers_[ask.token] = hub_->Ask(ask.request, WhenMoved::kTell,
-                                      [weak = weak_from_this(), token = ask.token](
-                                          const ResponseBody& body, core::Incarnation) {
-                                        if (const auto self = weak.lock())
-                                          self->OnAnswer(token, body);
-                                      });
-    }
-    for (std::string& text : out.sends) texts_.push_back(std::move(text));
-    Count();
-    Write();
-    if (out.close) Close(*out.close);
-    Arm();
-  }
-  void Count() {
-    auto& limited = hub_->meters.limited;
-    const uint64_t before = std::exchange(limited_, session_.limited());
-    limited.Increment(static_cast<double>(limited_ - before));
-  }
-  void OnAnswer(uint64_t token, const ResponseBody& body) {
-    numbers_.erase(token);
-    StreamOutput out;
-    session_.OnAnswer(SteadyNow(), token, body, &out);
-    CarryOut(out);
-  }
-  void Write() {
-    if (writing_ || texts_.empty() || closing_) return;
-    writing_ = true;
-    socket_.text(true);
-    socket_.async_write(asio::buffer(texts_.front()),
-                        [self = shared_from_this()](error_code failed, size_t) {
-                          self->writing_ = false;
-                          self->session_.OnWritten(self->texts_.front().size());
-                          self->texts_.pop_front();
-                          if (failed) return self->Gone();
-                          self->Write();
-                        });
-  }
-  void Arm() {
-    const auto due = session_.NextDeadline();
-    if (!due || armed_ || closing_) return;
-    armed_ = true;
-    timer_.expires_after(std::max(core::Duration(0), *due - SteadyNow()));
-    timer_.async_wait([self = shared_from_this()](error_code failed) {
-      self->armed_ = false;
-      if (failed || self->closing_) return;
-      StreamOutput out;
-      self->session_.Tick(SteadyNow(), &out);
-      self->CarryOut(out);
-    });
-  }
-  void Close(const StreamOutput::Close& why) {
-    if (std::exchange(closing_, true)) return;
-    if (why.code == 1008) hub_->meters.slow.Increment();
-    // It is told if it reads now; else the connection ends without a word.
-    timer_.expires_after(kCloseMax);
-    timer_.async_wait([self = shared_from_this()](error_code failed) {
-      if (!failed) beast::get_lowest_layer(self->socket_).close();
-    });
-    socket_.async_close({static_cast<websocket::close_code>(why.code), why.reason},
-                        [self = shared_from_this()](error_code) {
-                          self->timer_.cancel();
-                          beast::get_lowest_layer(self->socket_).close();
-                        });
-  }
-  void Gone() {
-    closing_ = true;
-    timer_.cancel();
-    beast::get_lowest_layer(socket_).close();  // a write to who does not read would wait for ever
-    StreamOutput out;
-    session_.OnClosed(&out);
-    CarryOut(out);
-  }
-
-  FrontHub* const hub_;
-  const std::shared_ptr<Place> place_;
-  const Counted counted_;
-  websocket::stream<beast::tcp_stream, false> socket_;
-  beast::flat_buffer buffer_;
-  StreamSession session_;
-  asio::steady_timer timer_;
-  std::unordered_map<uint64_t, uint64_t> numbers_;  // upstream's, by the session's token
-  std::deque<std::string> texts_;
-  uint64_t limited_ = 0;
-  bool writing_ = false;
-  bool armed_ = false;
-  bool closing_ = false;
 };
 
 // ---- HTTP
@@ -397,7 +240,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
       if (!websocket::is_upgrade(request)) {
         return Refuse(426, Status::BadRequest("this is for WebSockets"));
       }
-      return std::make_shared<Stream>(hub_, place_, std::move(stream_), bucket_)->Start(request);
+      return ServeWebSocket(hub_, place_, std::move(stream_), bucket_, request);
     }
     auto read =
         ReadApiRequest(is_head_ ? "GET" : View(request.method_string()), target, request.body());

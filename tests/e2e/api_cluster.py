@@ -3,9 +3,21 @@
 import contextlib
 import json
 import os
+import pathlib
 import re
 
 import cluster as c
+
+
+@contextlib.contextmanager
+def running(regions, edit=lambda text: text, options=()):
+    """Starts a cluster of one shard whose cluster.toml went through `edit`."""
+    with c.Cluster(processes=False, regions=regions, up=False, options=options) as cluster:
+        cluster.run("init", "--regions", regions, "--shards", 1)
+        config = pathlib.Path(cluster.data, "cluster.toml")
+        config.write_text(edit(config.read_text()))
+        cluster.up()
+        yield cluster
 
 
 @contextlib.contextmanager

@@ -23,20 +23,10 @@ import api
 import api_cluster
 import cluster as c
 import zmtp
+from api_cluster import running
 
 ORIGIN = "https://app.example"
 RESPONSE_ERROR, RESPONSE_HELLO = 0, 1  # Members of the union in Response of client.capnp.
-
-
-@contextlib.contextmanager
-def running(regions, edit=lambda text: text):
-    """Starts a cluster whose cluster.toml went through `edit`."""
-    with c.Cluster(processes=False, regions=regions, up=False) as cluster:
-        cluster.run("init", "--regions", regions, "--shards", 1)
-        config = pathlib.Path(cluster.data, "cluster.toml")
-        config.write_text(edit(config.read_text()))
-        cluster.up()
-        yield cluster
 
 
 @contextlib.contextmanager

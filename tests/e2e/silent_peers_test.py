@@ -30,15 +30,9 @@ RESOLVER_SECONDS = 30  # The resolver waits this long for a silent name server.
 STALL_SECONDS = 10  # A call that takes this long has waited for a silent peer.
 
 
-@contextlib.contextmanager
 def running(regions, edit):
-    """Starts a cluster whose cluster.toml went through `edit`. Dead processes stay dead."""
-    with c.Cluster(processes=False, regions=regions, up=False, options=["--no-restart"]) as cluster:
-        cluster.run("init", "--regions", regions, "--shards", 1)
-        config = pathlib.Path(cluster.data, "cluster.toml")
-        config.write_text(edit(config.read_text()))
-        cluster.up()
-        yield cluster
+    """Starts a cluster in which dead processes stay dead."""
+    return api_cluster.running(regions, edit, options=["--no-restart"])
 
 
 @contextlib.contextmanager

@@ -27,7 +27,7 @@ class SurvivingSends {
 
   struct Survivor {
     Message message;           // Without its body.
-    uint32_t fingerprint = 0;  // Of the body, or 0 if the body is no longer stored.
+    uint32_t fingerprint = 0;  // The body's fingerprint, or 0 if the body is no longer stored.
   };
   // Returns the message that a dead region accepted under this key for `to`.
   std::optional<Survivor> Find(Uin sender, ClientMessageId key, Uin to) const;

@@ -47,7 +47,7 @@ struct Remembered {
   uint64_t inbox_version = 0;  // of what came into the owner's inbox
   bool recalled = false;
   bool to_sender = false;    // of the owner's own to a group: its other devices get it from there
-  uint32_t fingerprint = 0;  // Of the body of the owner's own message. See fingerprint.h.
+  uint32_t fingerprint = 0;  // The body's fingerprint, if the owner sent it. See fingerprint.h.
 };
 std::string EncodeRemembered(const Remembered& remembered);
 std::optional<Remembered> DecodeRemembered(std::string_view bytes);
