@@ -54,8 +54,8 @@ Result<std::unique_ptr<Client>> ConnectTo(const core::ClusterConfig& config,
   options.timeout = std::chrono::seconds(30);
   for (const core::RegionConfig& each : config.regions) {
     // Others as they are reached from there, through a WAN box if there is one.
-    options.gateways.push_back(
-        {each.name, each.incarnation, config.SeenFrom(region, each.gateway)});
+    options.gateways.push_back({each.name, each.incarnation, config.SeenFrom(region, each.gateway),
+                                config.NodesSeenFrom(region, each)});
   }
   return Client::Connect(std::move(options));
 }

@@ -135,7 +135,8 @@ Result<MigrationsBenchResult> RunMigrationsBench(const MigrationsBenchOptions& o
   connect.timeout = std::chrono::seconds(60);
   connect.operator_secret = options.config.secret;
   for (const core::RegionConfig& each : options.config.regions) {
-    connect.gateways.push_back({each.name, each.incarnation, each.gateway});
+    connect.gateways.push_back(
+        {each.name, each.incarnation, each.gateway, options.config.NodesSeenFrom("", each)});
   }
   ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, Client::Connect(std::move(connect)));
   const core::Incarnation to = options.config.FindRegion(options.to)->incarnation;

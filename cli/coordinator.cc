@@ -13,29 +13,36 @@ namespace homeport::cli {
 
 using core::Status;
 
-Status ServeCoordinator(core::Context& context, const core::ClusterConfig& config, bool is_new,
-                        const std::atomic<bool>& stop) {
-  if (config.coordination.kind != core::CoordinationKind::kEmbedded) {
+Status ServeCoordinator(core::Context& context, const core::ClusterConfig& config,
+                        const std::string& region, bool is_new, const std::atomic<bool>& stop) {
+  const core::RegionConfig* own = config.FindRegion(region);
+  if (!region.empty() && (own == nullptr || own->store.kind != core::CoordinationKind::kEmbedded)) {
+    return Status::BadRequest(
+        fmt::format("--region is not for --role coordinator, unless the region has [region.store] "
+                    "kind = \"embedded\" in {}",
+                    config.file));
+  }
+  const core::CoordinationConfig& store = own != nullptr ? own->store : config.coordination;
+  if (store.kind != core::CoordinationKind::kEmbedded) {
     return Status::BadRequest(
         fmt::format("--role coordinator is for [coordination] kind = \"embedded\"; {} has \"{}\"",
                     config.file, core::KindName(config.coordination.kind)));
   }
-  const std::string dir = coordination::CoordinationDirectory(config);
+  const std::string dir = own != nullptr ? coordination::CoordinationDirectory(config, *own)
+                                         : coordination::CoordinationDirectory(config);
   if (is_new) {
     RETURN_IF_ERROR(coordination::FormatCoordination(dir, config.cluster));
     core::LogInfo("formatted", {{"dir", dir}});
   }
   const auto registry = std::make_shared<prometheus::Registry>();
-  ASSIGN_OR_RETURN(const auto server,
-                   coordination::CoordinationServer::Open(
-                       context, {.dir = dir,
-                                 .endpoint = config.coordination.ListenEndpoint(),
-                                 .cluster = config.cluster,
-                                 .registry = registry}));
-  ASSIGN_OR_RETURN(const auto http,
-                   core::HttpServer::Start(
-                       config.coordination.ListenHttp(), registry, [] { return core::Health{}; },
-                       [] { return core::Health{}; }));
+  ASSIGN_OR_RETURN(const auto server, coordination::CoordinationServer::Open(
+                                          context, {.dir = dir,
+                                                    .endpoint = store.ListenEndpoint(),
+                                                    .cluster = config.cluster,
+                                                    .registry = registry}));
+  ASSIGN_OR_RETURN(const auto http, core::HttpServer::Start(
+                                        store.ListenHttp(), registry, [] { return core::Health{}; },
+                                        [] { return core::Health{}; }));
   return server->Run(stop);
 }
 

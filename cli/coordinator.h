@@ -11,6 +11,7 @@ namespace homeport::cli {
 
 // Until `stop`. `is_new`: makes the store's directory, for a cluster that never had one.
 core::Status ServeCoordinator(core::Context& context, const core::ClusterConfig& config,
-                              bool is_new, const std::atomic<bool>& stop);
+                              const std::string& region, bool is_new,
+                              const std::atomic<bool>& stop);
 
 }  // namespace homeport::cli

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 #include <signal.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <future>
 #include <map>
 #include <thread>
 
@@ -53,6 +55,7 @@ class Demo {
   Status WrongRegion();
   Status OneGroup();
   Status KillAReplica();
+  Status LoseAZone();
   Status LoseARegion();
   Status GetItBack();
   Status AllTheSame();
@@ -91,8 +94,8 @@ Status Demo::Play() {
       "order.");
   Status status = StartCluster();
   for (auto chapter : {&Demo::CreateUsers, &Demo::InsideARegion, &Demo::AcrossRegions,
-                       &Demo::WrongRegion, &Demo::OneGroup, &Demo::KillAReplica, &Demo::LoseARegion,
-                       &Demo::GetItBack, &Demo::AllTheSame}) {
+                       &Demo::WrongRegion, &Demo::OneGroup, &Demo::KillAReplica, &Demo::LoseAZone,
+                       &Demo::LoseARegion, &Demo::GetItBack, &Demo::AllTheSame}) {
     if (status.ok()) status = (this->*chapter)();
   }
   if (!status.ok() && cluster_ != nullptr) {
@@ -106,7 +109,7 @@ Status Demo::Play() {
   Print("");
   Print("All of it was so, and all of it is stopped and removed. A cluster that stays:");
   Print("");
-  Print("   build/bin/homeport up --data ./cluster --processes --detach");
+  Print("   build/bin/homeport up --data ./cluster --nodes 3 --detach");
   Print("   export HOMEPORT_CONFIG=$PWD/cluster/cluster.toml");
   Print("   build/bin/homeport user create alice --home sh");
   Print("   build/bin/homeport status");
@@ -159,10 +162,11 @@ Status Demo::StartCluster() {
   const auto begun = Clock::now();
   UpOptions up;
   up.processes = true;
+  up.make.nodes = 3;
   ASSIGN_OR_RETURN(cluster_, TemporaryCluster::Start(up));
   RETURN_IF_ERROR(Connect());
   Tell(
-      fmt::format("Each has a daemon and three replicas with a disk directory each: 12 processes, "
+      fmt::format("Each has three zones, with a node and a queue replica in each zone. All are "
                   "ready after {}.",
                   Ms(Clock::now() - begun)));
   return {};
@@ -332,6 +336,44 @@ Status Demo::KillAReplica() {
                    kFloodMessages, Ms(took), Ms(slowest)));
   Tell("carol has every one in hk, once, in order: two of three disks are enough.");
   return AwaitReplicaBack("sh", 2, victim);
+}
+
+Status Demo::LoseAZone() {
+  Chapter("A zone loses power, and users barely notice");
+  ASSIGN_OR_RETURN(const router::RegionReport before, client_->ReportOf("sh"));
+  const uint16_t shard = core::ShardOf(alice_.user.uin, client_->shards()).value();
+  const auto leads = [&](const auto& node) {
+    return std::ranges::count(node.primary_of, shard) > 0;
+  };
+  const auto primary = std::ranges::find_if(before.nodes, leads);
+  if (primary == before.nodes.end()) return NotAsTold("alice's shard has no primary");
+  const std::string zone = "sh/" + primary->zone;
+  Tell(fmt::format("The node in zone {} accepts alice's messages. She keeps sending to carol.",
+                   zone));
+  auto outage = std::async(std::launch::async, [&] { return Run("zone kill " + zone).status(); });
+  Clock::duration slowest{}, accepted{};
+  int sent = 0;
+  for (int after = 0; after < kKillAfter; ++sent) {
+    RETURN_IF_ERROR(Send(alice_.user, carol_.user, fmt::format("note {}", sent), &accepted));
+    slowest = std::max(slowest, accepted);
+    after += outage.wait_for(Clock::duration(0)) == std::future_status::ready ? 1 : 0;
+  }
+  RETURN_IF_ERROR(outage.get());
+  ASSIGN_OR_RETURN(const auto messages, Receive(&carol_, sent));
+  for (int i = 0; i < sent; ++i) {
+    if (messages[i].body != fmt::format("note {}", i)) {
+      return NotAsTold(fmt::format("note {} is not in its place", i));
+    }
+  }
+  ASSIGN_OR_RETURN(const router::RegionReport after, client_->ReportOf("sh"));
+  const auto successor = std::ranges::find_if(after.nodes, leads);
+  if (successor == after.nodes.end() || successor->zone == primary->zone) {
+    return NotAsTold("no other node has taken over alice's shard");
+  }
+  Tell(fmt::format("The node in zone sh/{} took over by itself. The longest wait was {}.",
+                   successor->zone, Ms(slowest)));
+  Tell(fmt::format("carol has all {} messages, each once and in order.", sent));
+  return Run("zone start " + zone).status();
 }
 
 Status Demo::SendNumbered(int begin, int end) {

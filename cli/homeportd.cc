@@ -25,6 +25,7 @@
 #include "core/os/http.h"
 #include "core/version.h"
 #include "daemon/bootstrap/bootstrap.h"
+#include "daemon/node/serve_node.h"
 #include "daemon/region/region_directory.h"
 #include "daemon/region/region_host.h"
 #include "daemon/tail/tail_host.h"
@@ -42,6 +43,7 @@ struct DaemonOptions {
   std::string region;
   std::string role = "all";
   int replica = 0;
+  int node = 0;
   bool is_new = false;   // of a new group
   bool alone = false;    // no region's daemon admits it
   bool replace = false;  // start on a new disk
@@ -208,6 +210,30 @@ std::string ReplicasText(const core::RegionConfig& region) {
   return text;
 }
 
+Status CheckNodeOptions(const DaemonOptions& options, const core::ClusterConfig& config) {
+  const core::RegionConfig& region = RegionOf(options, config);
+  std::string numbers;
+  for (const core::NodeConfig& node : region.nodes) {
+    numbers += fmt::format("{}{}", numbers.empty() ? "" : ", ", node.number);
+  }
+  if (options.role != "node") {
+    if (options.node != 0) return Status::BadRequest("--node is for --role node");
+    if (region.nodes.empty() || (options.role != "all" && options.role != "region")) return {};
+    return Status::BadRequest(
+        fmt::format("region {} has nodes: start each with --role node --node NUMBER ({}), and each "
+                    "replica with "
+                    "--role replica",
+                    region.name, numbers));
+  }
+  if (region.nodes.empty()) {
+    return Status::BadRequest(fmt::format("--role node: {} has no [[region.node]] for region {}",
+                                          config.file, region.name));
+  }
+  if (region.FindNode(options.node) != nullptr) return {};
+  return Status::BadRequest(
+      fmt::format("--role node: also say which, with --node; {} has {}", region.name, numbers));
+}
+
 Status CheckOptions(const DaemonOptions& options, const core::ClusterConfig& config) {
   if (options.region.empty()) {
     return Status::BadRequest(
@@ -227,6 +253,7 @@ Status CheckOptions(const DaemonOptions& options, const core::ClusterConfig& con
                    : fmt::format("{} is for --role gateway; other roles listen where {} says", flag,
                                  config.file));
   }
+  RETURN_IF_ERROR(CheckNodeOptions(options, config));
   const bool one_replica = options.role == "replica";
   if (one_replica && !RegionOf(options, config).FindReplica(options.replica)) {
     return Status::BadRequest(
@@ -253,13 +280,11 @@ Status CheckOptions(const DaemonOptions& options, const core::ClusterConfig& con
   return {};
 }
 
-// The coordinator is of no region.
 Status CheckCoordinator(const DaemonOptions& options) {
   for (const auto& [flag, given] :
-       {std::pair{"--region", !options.region.empty()},
-        std::pair{"--replica", options.replica != 0}, std::pair{"--replace", options.replace},
-        std::pair{"--gateway", !options.gateway.empty()}, std::pair{"--api", !options.api.empty()},
-        std::pair{"--http", !options.http.empty()}}) {
+       {std::pair{"--node", options.node != 0}, std::pair{"--replica", options.replica != 0},
+        std::pair{"--replace", options.replace}, std::pair{"--gateway", !options.gateway.empty()},
+        std::pair{"--api", !options.api.empty()}, std::pair{"--http", !options.http.empty()}}) {
     if (given) return Status::BadRequest(fmt::format("{} is not for --role coordinator", flag));
   }
   return {};
@@ -269,6 +294,7 @@ Status Serve(const DaemonOptions& options) {
   std::string role = options.role;
   if (!options.region.empty()) role += '-' + options.region;
   if (options.replica > 0) role += fmt::format("-{}", options.replica);
+  if (options.node > 0) role += fmt::format("-{}", options.node);
   core::StartLog(options.log_level, options.log_file, role);
   LogCrashes(options.log_file, role);
   const DaemonSignals signals;  // before any other thread: they inherit what is blocked
@@ -278,7 +304,8 @@ Status Serve(const DaemonOptions& options) {
   RaiseDescriptorLimit();
 
   core::Context context;
-  if (is_coordinator) return ServeCoordinator(context, config, options.is_new, signals.stop());
+  if (is_coordinator)
+    return ServeCoordinator(context, config, options.region, options.is_new, signals.stop());
   const core::RegionConfig& region = RegionOf(options, config);
   if (options.role == "gateway") {
     ASSIGN_OR_RETURN(const auto host,
@@ -286,6 +313,10 @@ Status Serve(const DaemonOptions& options) {
                                                          options.api, options.http}));
     host->Run(signals.stop());
     return {};
+  }
+  if (options.role == "node") {
+    return router::ServeNode(context, config, region.name, static_cast<uint8_t>(options.node),
+                             signals.stop());
   }
   std::vector<std::unique_ptr<ReplicaHost>> replicas;  // stopped last
   for (size_t i = 0; i < region.replicas.size(); ++i) {
@@ -309,7 +340,7 @@ Status Serve(const DaemonOptions& options) {
 
 int Run(int argc, char** argv) {
   DaemonOptions options;
-  flags::App app("Run one Homeport process: a region, replica, gateway or coordinator.");
+  flags::App app("Run one Homeport process: a region, node, replica, gateway or coordinator.");
   app.set_version_flag("--version", fmt::format("homeportd {}", core::kVersion));
   app.add_option("--config", options.config, "The cluster's configuration file")
       ->envname("HOMEPORT_CONFIG")
@@ -319,10 +350,11 @@ int Run(int argc, char** argv) {
       ->type_name("REGION");
   app.add_option("--role", options.role,
                  "What to run: `all` (a region's daemon and its replicas; the default),\n"
-                 "`region` (only the daemon), `replica` (one replica), `gateway` (a\n"
-                 "stateless gateway) or `coordinator` (the embedded coordination store,\n"
-                 "which takes no --region)")
-      ->check(flags::IsMember({"all", "region", "replica", "gateway", "coordinator"}));
+                 "`region` (only the daemon), `node` (one of a region's nodes), `replica`\n"
+                 "(one replica), `gateway` (a stateless gateway) or `coordinator` (the\n"
+                 "embedded coordination store, or with --region that region's store)")
+      ->check(flags::IsMember({"all", "region", "node", "replica", "gateway", "coordinator"}));
+  app.add_option("--node", options.node, "With --role node, the node's number");
   app.add_option("--gateway", options.gateway,
                  "With --role gateway, the endpoint for ZeroMQ clients")
       ->type_name("ENDPOINT");

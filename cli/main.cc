@@ -49,10 +49,10 @@ int Run(int argc, char** argv) {
   core::StartLog("warn", "", "cli");
   CommandLine line;
   AddGlobals(line);
-  for (auto* add :
-       {AddUp,   AddStatus, AddUser,   AddContact, AddDevice,       AddGroup,   AddSend,
-        AddSync, AddRecord, AddName,   AddId,      AddRegion,       AddHistory, AddConflict,
-        AddChat, AddImport, AddVerify, AddQueue,   AddCoordination, AddBench,   AddDemo}) {
+  for (auto* add : {AddUp,     AddStatus, AddUser,         AddContact,  AddDevice, AddGroup,
+                    AddSend,   AddSync,   AddRecord,       AddName,     AddId,     AddRegion,
+                    AddNode,   AddZone,   AddHistory,      AddConflict, AddChat,   AddImport,
+                    AddVerify, AddQueue,  AddCoordination, AddBench,    AddDemo}) {
     add(line);
   }
   line.app.footer(

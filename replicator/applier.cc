@@ -9,18 +9,22 @@
 #include "core/format.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
+#include "core/planted.h"
 
 namespace homeport::replicator {
 namespace {
 
 constexpr core::Duration kRetryAfter = std::chrono::milliseconds(200);
+constexpr core::Duration kLookForCutsAfter = std::chrono::milliseconds(20);
 
 }  // namespace
 
-Applier::Applier(StreamId stream, core::ApplyContext context, core::Store* store)
+Applier::Applier(StreamId stream, core::ApplyContext context, core::Store* store,
+                 bool waits_for_cuts)
     : stream_(stream),
       context_(context),
       store_(store),
+      waits_for_cuts_(waits_for_cuts),
       applied_(core::AppliedSeq(*store, stream)) {}
 
 bool Applier::Apply(Instant now, std::string_view payload, uint64_t log_bytes, Outbox* out) {
@@ -37,18 +41,23 @@ bool Applier::Apply(Instant now, std::string_view payload, uint64_t log_bytes, O
                           sound.message()));
     return false;
   }
+  if (waits_for_cuts_ && summary.takeover.has_value() && !MayLearn(*summary.takeover)) {
+    retry_at_ = now + kLookForCutsAfter;
+    return false;
+  }
   NoteNeeded(summary.adopted_deps, &batch);
   if (const core::Status written = store_->Write(batch); !written.ok()) {
     Refused(now, written, out);
     return false;
   }
-  if (retry_at_.has_value()) {
-    retry_at_.reset();
+  retry_at_.reset();
+  if (!store_error_.empty()) {
     store_error_.clear();
     out->Tell("store_ok", fmt::format("stream={}", stream_));
   }
   applied_ = applied_ + 1;
   if (summary.addresses_others || !summary.moved.empty()) last_awaited_ = applied_;
+  if (!summary.pending.empty()) last_for_own_shards_ = applied_;
   if (!payload.empty()) written_at_ = summary.written_at;
 
   RegionStats& stats = out->stats();
@@ -80,13 +89,23 @@ void Applier::NoteNeeded(const std::vector<core::Position>& deps, core::WriteBat
   }
 }
 
+bool Applier::MayLearn(const core::Takeover& takeover) const {
+  const uint32_t known = context_.takeovers->count();
+  if (takeover.number <= known || takeover.Kills(context_.self)) return true;
+  if (HOMEPORT_PLANTED("failover-before-cuts")) return true;
+  return takeover.number == known + 1 &&
+         std::ranges::all_of(takeover.cuts, [&](const core::Cut& cut) {
+           return core::AppliedSeq(*store_, cut.stream) >= cut.last;
+         });
+}
+
 void Applier::Refused(Instant now, const core::Status& status, Outbox* out) {
-  if (!retry_at_.has_value()) {
+  if (store_error_.empty()) {
     out->Warn("store_full",
               fmt::format("stream={} seq={} why={}", stream_, applied_ + 1, status.message()));
   }
   retry_at_ = now + kRetryAfter;
-  store_error_ = status.message();
+  store_error_ = status.message().empty() ? status.ToString() : status.message();
 }
 
 }  // namespace homeport::replicator

@@ -46,14 +46,14 @@ void CommandQueue::ExecuteFirst(core::Evaluator* evaluator) {
   queued_.pop_front();
 }
 
-void CommandQueue::AnswerFirst(size_t commands, Outbox* out) {
+void CommandQueue::AnswerFirst(size_t commands, Outbox* out, bool are_confirmed) {
   CHECK(commands <= evaluated_.size(), "each command is answered once", commands,
         evaluated_.size());
   for (; commands > 0; --commands) {
     if (expired_ > 0) {
       --expired_;
     } else {
-      out->Answer(evaluated_.front().ticket, std::move(evaluated_.front().result));
+      out->Answer(evaluated_.front().ticket, std::move(evaluated_.front().result), are_confirmed);
     }
     evaluated_.pop_front();
   }

@@ -35,7 +35,8 @@ class CommandQueue {
   void ExecuteFirst(core::Evaluator* evaluator);
   size_t evaluated() const { return evaluated_.size(); }
   // What the first of those that are evaluated say holds. REQUIRES: there are so many.
-  void AnswerFirst(size_t commands, Outbox* out);
+  // `are_confirmed` becomes Done::is_confirmed.
+  void AnswerFirst(size_t commands, Outbox* out, bool are_confirmed = false);
   // Refuses the commands whose deadline has passed, and names `stall` as the cause if there is one.
   void AnswerExpired(Instant now, const std::optional<WriteStall>& stall, Outbox* out);
   std::optional<Instant> NextDeadline() const;

@@ -22,13 +22,13 @@ class Outbox {
   void Send(Incarnation region, uint8_t replica, quorum_queue::ReplicaRequest request) {
     effects_->push_back(SendToQueue{region, replica, std::move(request)});
   }
-  void Answer(Ticket ticket, core::CommandResult result) {
+  void Answer(Ticket ticket, core::CommandResult result, bool is_confirmed = false) {
     if (!result.status.ok()) {
       const auto code = static_cast<size_t>(result.status.code());
       if (stats_->errors_by_code.size() <= code) stats_->errors_by_code.resize(code + 1);
       ++stats_->errors_by_code[code];
     }
-    effects_->push_back(Done{ticket, std::move(result)});
+    effects_->push_back(Done{ticket, std::move(result), is_confirmed});
   }
   void Refuse(Ticket ticket, core::Status status) {
     core::CommandResult result;

@@ -9,6 +9,7 @@
 #include "core/check.h"
 #include "core/format.h"
 #include "core/messaging/entries/pending_places.h"
+#include "core/messaging/failover/unconsumed.h"
 #include "core/planted.h"
 #include "replicator/command_batcher.h"
 #include "replicator/outbox.h"
@@ -28,6 +29,9 @@ constexpr uint64_t kReplayBytesPerTurn = 512 << 10;
 // And at a time per stream, so that streams take turns.
 constexpr uint64_t kReplayBytesPerStream = 64 << 10;
 
+// Each ShardPrimary that replaces a demoted one gets reader sessions of its own.
+constexpr uint64_t kSessionsPerShardPrimary = uint64_t{1} << 42;
+
 constexpr const char* kLacksRelay =
     "it began with a snapshot, and its relay log still gets the entries that others may lack";
 
@@ -46,6 +50,7 @@ std::vector<StreamId> StreamsOf(const RegionOptions& options) {
 
 struct Region::Impl {
   const RegionOptions options;
+  core::Store* const store;
   RegionStats stats;
   core::Takeovers takeovers;  // all that are known, as the store has them
   core::PendingPlaces pending;
@@ -68,8 +73,13 @@ struct Region::Impl {
   std::optional<TakeoverParticipant> participant;
   std::optional<Instant> flush_at;  // while none is under way
   bool flushing = false;
+  // What a follower starts with.
+  std::map<Incarnation, RegionReplicas> others = options.replicas;
+  ReadOwnStreamsAt own_replicas;
+  core::IdRange ids;
+  uint64_t shard_sessions = options.session_base;
 
-  Impl(RegionOptions o, core::Store* store, std::vector<qq::Grant> grants,
+  Impl(RegionOptions o, core::Store* s, std::vector<qq::Grant> grants,
        const std::vector<RelayEnd>& relay);
 
   void Start(Instant now, Outbox* out);
@@ -87,7 +97,15 @@ struct Region::Impl {
   void On(Instant now, RelayFetched& event, Outbox* out);
   void On(Instant now, EndOfTurn& event, Outbox* out);
   void On(Instant now, RegionTick& event, Outbox* out);
+  void On(Instant now, Promote& event, Outbox* out);
+  void On(Instant now, MayServe& event, Outbox* out);
+  void On(Instant now, Demote& event, Outbox* out);
+  void On(Instant now, ReadOwnStreamsAt& event, Outbox* out);
+  void On(Instant now, Relayed& event, Outbox* out);
+  void On(Instant now, TrimOwnStream& event, Outbox* out);
+  void On(Instant now, KeptElsewhere& event, Outbox* out);
 
+  std::unique_ptr<ShardPrimary> NewShard(ShardId shard, qq::Grant grant);
   Replayer* ReplayerOf(StreamId stream);
   ShardPrimary& PrimaryOf(const core::Command& command) {
     return *shards[core::ShardOfCommand(command, options.shards).value()];
@@ -120,38 +138,46 @@ TrimmerOptions TrimmerOptionsOf(const RegionOptions& options, const core::Takeov
   return trimmer;
 }
 
-Region::Impl::Impl(RegionOptions o, core::Store* store, std::vector<qq::Grant> grants,
+std::unique_ptr<ShardPrimary> Region::Impl::NewShard(ShardId shard, qq::Grant grant) {
+  ShardPrimaryOptions primary;
+  primary.self = options.self;
+  primary.shard = shard;
+  primary.shards = options.shards;
+  primary.streams = StreamsOf(options);
+  primary.writer = options.writer;
+  primary.writer.preferred_group = shard.value();  // spread over the groups
+  primary.writer.holds_news = true;
+  primary.reader_credit_bytes = options.reader_credit_bytes;
+  primary.session_base = shard_sessions;
+  primary.entry_bytes_max = options.entry_bytes_max;
+  primary.small_entry_bytes = options.entry_bytes_max / 8;
+  primary.commands_queued_max = options.commands_queued_max;
+  primary.command_timeout = options.command_timeout;
+  primary.messaging = options.messaging;
+  primary.sweep = options.sweep;
+  primary.takeovers = &takeovers;
+  primary.pending = &pending;
+  primary.clock = &clock.history();
+  primary.others = others;
+  primary.is_member = options.is_member;
+  primary.reading_slot = own_replicas.slot;
+  return std::make_unique<ShardPrimary>(std::move(primary), store, std::move(grant));
+}
+
+Region::Impl::Impl(RegionOptions o, core::Store* s, std::vector<qq::Grant> grants,
                    const std::vector<RelayEnd>& relay)
     : options(std::move(o)),
+      store(s),
       takeovers(core::LoadTakeovers(*store)),
       trimmer(TrimmerOptionsOf(options, &takeovers), store),
       clock(options.self, options.shards, store) {
   CHECK(options.shards > 0 && grants.size() == options.shards, "one grant per shard", grants.size(),
         options.shards);
   const std::vector<StreamId> streams = StreamsOf(options);
+  own_replicas.groups = grants[0].groups;
+  trimmer.SetLeads(!options.is_member);
   for (uint16_t shard = 0; shard < options.shards; ++shard) {
-    ShardPrimaryOptions primary;
-    primary.self = options.self;
-    primary.shard = ShardId(shard);
-    primary.shards = options.shards;
-    primary.streams = streams;
-    primary.writer = options.writer;
-    primary.writer.preferred_group = shard;  // spread over the groups
-    primary.writer.holds_news = true;
-    primary.reader_credit_bytes = options.reader_credit_bytes;
-    primary.session_base = options.session_base;
-    primary.entry_bytes_max = options.entry_bytes_max;
-    primary.small_entry_bytes = options.entry_bytes_max / 8;
-    primary.commands_queued_max = options.commands_queued_max;
-    primary.command_timeout = options.command_timeout;
-    primary.messaging = options.messaging;
-    primary.sweep = options.sweep;
-    primary.takeovers = &takeovers;
-    primary.pending = &pending;
-    primary.clock = &clock.history();
-    primary.others = options.replicas;
-    shards.push_back(
-        std::make_unique<ShardPrimary>(std::move(primary), store, std::move(grants[shard])));
+    shards.push_back(NewShard(ShardId(shard), std::move(grants[shard])));
   }
   for (const StreamId stream : streams) {
     if (stream.incarnation() == options.self) continue;
@@ -167,6 +193,7 @@ Region::Impl::Impl(RegionOptions o, core::Store* store, std::vector<qq::Grant> g
     }
     replayer.reader_credit_bytes = options.reader_credit_bytes;
     replayer.session_base = options.session_base;
+    replayer.is_fed = options.is_member;
     followed.push_back(stream);
     replayers.push_back(std::make_unique<Replayer>(replayer, store));
     lacks_relay = lacks_relay || replayers.back()->lacks_relay();
@@ -263,10 +290,54 @@ void Region::Impl::On(Instant, Regrant& event, Outbox*) {
 }
 
 void Region::Impl::On(Instant, UseIds& event, Outbox*) {
+  ids = event.ids;
   for (auto& shard : shards) shard->UseIds(event.ids);
 }
 
+void Region::Impl::On(Instant now, Promote& event, Outbox* out) {
+  shards[event.shard.value()]->Promote(now, std::move(event.grant), out);
+}
+
+void Region::Impl::On(Instant, MayServe& event, Outbox*) {
+  shards[event.shard.value()]->MayServe();
+}
+
+void Region::Impl::On(Instant now, Demote& event, Outbox* out) {
+  std::unique_ptr<ShardPrimary>& shard = shards[event.shard.value()];
+  shard->Stop("this node is no longer the primary", out);
+  GiveToShards(now, batcher.TakeAll(), out);  // None may be left for a later term.
+  shard_sessions += kSessionsPerShardPrimary;
+  shard = NewShard(event.shard, {{}, own_replicas.groups});
+  shard->UseIds(ids);
+  shard->Tick(now, out);
+  trimmer.SetLeads(shards[0]->ready());
+}
+
+void Region::Impl::On(Instant now, ReadOwnStreamsAt& event, Outbox* out) {
+  own_replicas = std::move(event);
+  for (auto& shard : shards) {
+    shard->ReadAt(now, RegionReplicas(own_replicas.groups), own_replicas.slot, out);
+    HandOver(out);
+  }
+}
+
+void Region::Impl::On(Instant, Relayed& event, Outbox*) {
+  stats.bytes_replayed += event.run.body.size();
+  Replayer* replayer = ReplayerOf(event.stream);
+  CHECK(replayer != nullptr, "only streams of known regions are relayed", event.stream);
+  replayer->Feed(std::move(event.run));
+}
+
+void Region::Impl::On(Instant, TrimOwnStream& event, Outbox*) {
+  shards[event.shard.value()]->Trim(event.through);
+}
+
+void Region::Impl::On(Instant, KeptElsewhere& event, Outbox*) {
+  trimmer.SetKept(event.region, {options.self, event.shard}, event.through);
+}
+
 void Region::Impl::On(Instant now, ReplicasChanged& event, Outbox* out) {
+  others.insert_or_assign(event.region, event.replicas);
   for (size_t i = 0; i < followed.size(); ++i) {
     if (followed[i].incarnation() != event.region) continue;
     replayers[i]->SetReplicas(now, event.replicas.InReadingOrder(followed[i].shard()), out);
@@ -313,11 +384,15 @@ void Region::Impl::On(Instant now, EndOfTurn& event, Outbox* out) {
     shard->EndOfTurn(now, event.wall, out);
     HandOver(out);
   }
+  if (options.is_member) trimmer.SetLeads(shards[0]->ready());
 }
 
 // All shards together: what is awaited may need entries of the others, and they share its syncs.
 void Region::Impl::Announce(Instant now, Outbox* out) {
-  if (now >= announce_at && HoldsNews()) {
+  // A primary on another node learns of its intents from the replica in its own zone.
+  const bool nodes_wait = options.is_member && !AllReady() &&
+                          std::ranges::any_of(shards, &ShardPrimary::HoldsNewsForShards);
+  if (nodes_wait || (now >= announce_at && HoldsNews())) {
     announce_at = now + options.announce_every;
     On(now, qq::ReleaseNews{}, out);
   } else if (std::ranges::any_of(shards, &ShardPrimary::HoldsAwaitedNews)) {
@@ -352,6 +427,7 @@ void Region::Impl::FlushIfDue(Instant now, Outbox* out) {
   if (flushing) return;
   if (!participant->wants_flush() && (!trimmer.dirty() || now < *flush_at)) return;
   for (const core::AwayRegion& one : trimmer.away()) {
+    if (options.is_member && !shards[one.stream.shard().value()]->ready()) continue;
     trimmer.SetKept(one.region, one.stream,
                     shards[one.stream.shard().value()]->KeptThrough(one.region));
   }
@@ -363,9 +439,14 @@ void Region::Impl::FlushIfDue(Instant now, Outbox* out) {
 
 // nullopt: not known, for a shard does not serve yet.
 std::optional<Trimmer::Unconsumed> Region::Impl::FirstUnconsumed() const {
-  if (!AllReady()) return std::nullopt;
+  if (!AllReady() && !options.is_member) return std::nullopt;
   Trimmer::Unconsumed first;
-  for (const auto& shard : shards) {
+  for (uint16_t index = 0; index < options.shards; ++index) {
+    const auto& shard = shards[index];
+    if (!shard->ready()) {
+      core::AddUnconsumed(*store, options.self, ShardId(index), StreamsOf(options), &first);
+      continue;
+    }
     if (HOMEPORT_PLANTED("shard-forgotten") && shard == shards[0]) continue;
     shard->AddUnconsumed(&first);
   }
@@ -380,15 +461,16 @@ void Region::Impl::On(Instant now, StoreFlushed& event, Outbox* out) {
   if (!event.ok) return trimmer.FlushFailed();
   const std::vector<core::AwayRegion> away_before = trimmer.away();
   for (const Trimmer::Position& position : trimmer.Flushed()) {
-    if (position.stream.incarnation() != options.self) {
+    if (position.stream.incarnation() != options.self || options.is_member) {
       out->Release(position.stream, position.through);
     } else {
       shards[position.stream.shard().value()]->Trim(position.through);
     }
   }
   TellAway(away_before, out);
-  if (!AllReady()) return;
+  if (!AllReady() && !options.is_member) return;
   KeepForAway(now, out);
+  if (!shards[0]->ready()) return;
   if (std::optional<core::Report> report = trimmer.TakeReport()) {
     shards[0]->Report(std::move(*report));
   }
@@ -401,7 +483,7 @@ void Region::Impl::KeepForAway(Instant now, Outbox* out) {
     away[one.stream.shard().value()].push_back({one.region, done});
   }
   for (size_t shard = 0; shard < shards.size(); ++shard) {
-    shards[shard]->SetAway(now, away[shard], out);
+    if (shards[shard]->ready()) shards[shard]->SetAway(now, away[shard], out);
   }
 }
 
@@ -585,6 +667,32 @@ RegionStatus Region::Status() const {
   }
   if (impl_->takeovers.count() > 0) status.takeover.tails = impl_->Tails();
   return status;
+}
+
+ShardRole Region::RoleOf(ShardId shard) const {
+  return impl_->shards[shard.value()]->Role();
+}
+
+Seq Region::AppliedOf(StreamId stream) const {
+  const Replayer* replayer = impl_->ReplayerOf(stream);
+  return replayer != nullptr ? replayer->applied()
+                             : impl_->shards[stream.shard().value()]->applied();
+}
+
+uint64_t Region::WaitingBytesOf(StreamId stream) const {
+  return impl_->ReplayerOf(stream)->waiting_bytes();
+}
+
+Seq Region::KeptThrough(ShardId shard, Incarnation away) const {
+  return impl_->shards[shard.value()]->KeptThrough(away);
+}
+
+bool Region::lacks_relay() const {
+  return impl_->lacks_relay;
+}
+
+const core::Takeovers& Region::takeovers() const {
+  return impl_->takeovers;
 }
 
 const RegionStats& Region::stats() const {

@@ -74,6 +74,9 @@ struct RegionOptions {
   core::MessagingOptions messaging;
   SweepOptions sweep;  // of inboxes
   TakeoverOptions takeover;
+  // It runs on one of several nodes (node/node.h). Its shards start as followers, it pulls nothing
+  // from other regions, and a fence ends only the shard's term as primary.
+  bool is_member = false;
 };
 
 // Where a followed stream's relay log ends, from the driver's recovery. One per stream it holds.
@@ -82,6 +85,7 @@ struct RelayEnd {
   Seq last;
   core::WriterEpoch epoch = {};  // of that entry
   Seq by_others = {};            // the last entry before it of another epoch; 0: none is there
+  Seq first = {};                // From here to `last` the log has no gap. 0: not known.
 };
 
 // ---- events
@@ -130,11 +134,49 @@ struct EndOfTurn {
 // NextDeadline has come. It may lie in the past when a turn left work over: then tick and end the
 // turn at once.
 struct RegionTick {};
+// Only a Node sends the events from here on (RegionOptions::is_member).
+//
+// The shard opens its stream with this grant. If it is the primary already, this is a Regrant.
+struct Promote {
+  ShardId shard;
+  quorum_queue::Grant grant;
+};
+// The promoted shard may serve once it has caught up, because its relay stream is applied.
+struct MayServe {
+  ShardId shard;
+};
+// The shard refuses its waiting commands and follows its stream again.
+struct Demote {
+  ShardId shard;
+};
+// Followers read these groups from now on, and ask the replicas in `slot` first.
+struct ReadOwnStreamsAt {
+  std::vector<quorum_queue::Group> groups;
+  uint8_t slot = 0;
+};
+// These entries of another region are committed in a relay stream. An empty run says that the
+// relay stream needs no entry before `run.first`.
+struct Relayed {
+  StreamId stream;
+  quorum_queue::EntryRun run;
+};
+// A member reports what it could trim of its own streams as ReleaseRelay, and trims only on this.
+struct TrimOwnStream {
+  ShardId shard;
+  Seq through;
+};
+// The primary on another node has saved the intents for an away region as rows, up to `through`.
+struct KeptElsewhere {
+  ShardId shard;
+  Incarnation region;
+  Seq through;
+};
 // With ReleaseNews a driver that is about to end has all commits announced.
 using RegionEvent =
     std::variant<QueueAnswer, quorum_queue::ReadNotSent, quorum_queue::ReleaseNews, Execute,
                  Regrant, UseIds, ReplicasChanged, RelayPersisted, RelayLoaded, StoreFlushed,
-                 TakeoverStateKnown, RelayFetched, EndOfTurn, RegionTick>;
+                 TakeoverStateKnown, RelayFetched, EndOfTurn, RegionTick, Promote, MayServe, Demote,
+                 ReadOwnStreamsAt, Relayed, TrimOwnStream, KeptElsewhere>;
 
 // ---- effects
 
@@ -164,6 +206,9 @@ struct ReleaseRelay {
 struct Done {
   Ticket ticket;
   core::CommandResult result;
+  // An entry that was drafted after the command arrived has committed. This proves that no other
+  // node had replaced the primary when it evaluated the command.
+  bool is_confirmed = false;
 };
 // These users have something new to sync; these messages got their place in a group. By an entry of
 // `stream` that was written at `written_at`, by its home's clock; 0: it does not say.
@@ -236,6 +281,14 @@ struct RegionStatus {
   std::string clock_fault;          // A recent jump of the clock, or a disagreement. Empty if none.
   core::WallMs retention_delay{0};  // How much later than by the wall clock old rows are deleted.
 };
+// What a Node needs to know about a shard after every step.
+struct ShardRole {
+  bool serves = false;
+  bool is_deposed = false;  // Another writer has opened the stream. The shard waits for Demote.
+  // The grant whose Open the serving shard has committed; null while it opens the stream.
+  const quorum_queue::Grant* open_grant = nullptr;
+  bool has_unread_tail = false;  // A failed region's replicas offer entries to reconcile.
+};
 struct RegionStats {
   uint64_t commands = 0;
   uint64_t command_batches = 0;
@@ -263,6 +316,16 @@ class Region {
   bool ready() const;  // all shards
   RegionStatus Status() const;
   const RegionStats& stats() const;
+
+  // These are cheap enough to call in every turn.
+  ShardRole RoleOf(ShardId shard) const;
+  Seq AppliedOf(StreamId stream) const;
+  // Returns the size of the Relayed entries of another region's stream that wait to be applied.
+  uint64_t WaitingBytesOf(StreamId stream) const;
+  Seq KeptThrough(ShardId shard, Incarnation away) const;
+  const core::Takeovers& takeovers() const;
+  // Whether it began with a snapshot and refuses commands until it has the entries behind that.
+  bool lacks_relay() const;
 
  private:
   struct Impl;

@@ -46,13 +46,13 @@ class RegionReplicas {
   }
 
   // In the order in which a reader of this shard's stream asks them: first the group where its
-  // writer is when all is well.
-  std::vector<uint8_t> InReadingOrder(core::ShardId shard) const {
+  // writer is when all is well. Within each group it begins with `first_slot`.
+  std::vector<uint8_t> InReadingOrder(core::ShardId shard, uint8_t first_slot = 0) const {
     std::vector<uint8_t> numbers;
     for (size_t i = 0; i < groups_.size(); ++i) {
       const size_t at = (shard.value() + i) % groups_.size();
       for (uint8_t slot = 0; slot < 3; ++slot) {
-        numbers.push_back(quorum_queue::NumberOf(groups_[at], slot));
+        numbers.push_back(quorum_queue::NumberOf(groups_[at], (first_slot + slot) % 3));
       }
     }
     return numbers;

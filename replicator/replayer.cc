@@ -28,10 +28,18 @@ constexpr core::Duration kFetchAgainAfter = std::chrono::milliseconds(500);
 
 }  // namespace
 
+void ExtendEnd(const qq::EntryRun& run, RelayEnd* end) {
+  const Seq last = run.first + run.count() - 1;
+  if (last <= end->last) return;
+  if (run.epoch != end->epoch) end->by_others = end->last;
+  end->epoch = run.epoch;
+  end->last = last;
+}
+
 Replayer::Replayer(ReplayerOptions options, core::Store* store)
     : options_(options),
       store_(store),
-      applier_(options.stream, options.context, store),
+      applier_(options.stream, options.context, store, options.is_fed),
       snapshot_from_(core::UnrelayedFrom(*store, options.stream)),
       end_(options.relay),
       received_(applier_.applied()),
@@ -40,6 +48,10 @@ Replayer::Replayer(ReplayerOptions options, core::Store* store)
       session_base_(options.session_base) {}
 
 void Replayer::Start(Instant now, Outbox* out) {
+  if (options_.is_fed) {
+    relay_done_ = true;
+    return;
+  }
   if (!stopped_ && options_.relay.last < unrelayed_) {
     received_ = options_.relay.last;
     Follow(now, out);
@@ -89,6 +101,17 @@ void Replayer::Loaded(Instant now, qq::EntryRun run, Outbox* out) {
   waiting_.Push(kOnDisk, std::move(run));
 }
 
+void Replayer::Feed(qq::EntryRun run) {
+  CHECK(options_.is_fed, "a replayer that pulls is not fed", options_.stream);
+  ExtendEnd(run, &end_);
+  if (run.empty() || run.last() <= received_) return;
+  CHECK(run.first <= received_ + 1, "a relay stream has no gap above what is applied",
+        options_.stream, run.first, received_);
+  if (run.first <= received_) run = qq::SliceRun(run, received_ + 1, run.last() - received_);
+  received_ = run.last();
+  waiting_.Push(kOnDisk, std::move(run));
+}
+
 void Replayer::Answer(Instant now, uint8_t replica, qq::ReadAnswer answer, Outbox* out) {
   const std::optional<uint8_t> at = IndexIn(replicas_, replica);
   if (reader_ == nullptr || !at.has_value()) return;  // of an earlier life, or of a group that went
@@ -133,11 +156,7 @@ void Replayer::Take(qq::EntryRun run, Outbox* out) {
   CHECK(run.first == received_ + 1, "each entry is received once, in order", options_.stream,
         run.first, received_);
   received_ = run.last();
-  if (received_ > end_.last) {
-    if (run.epoch != end_.epoch) end_.by_others = end_.last;
-    end_.epoch = run.epoch;
-    end_.last = received_;
-  }
+  ExtendEnd(run, &end_);
   out->stats().bytes_replayed += run.body.size();
   const uint64_t token = out->AppendToRelay(options_.stream, run);
   waiting_.Push(token, std::move(run));
@@ -240,7 +259,7 @@ void Replayer::LookAtUnrelayed() {
   const core::Takeovers* known = options_.context.takeovers;
   const bool is_dead = known != nullptr && known->IsDead(options_.stream.incarnation());
   if (stopped_ && !is_dead) return;
-  if (received_ < unrelayed_) return;
+  if ((options_.is_fed && !is_dead ? end_.last : received_) < unrelayed_) return;
   if (!waiting_.empty() && waiting_.seq() <= unrelayed_) return;  // not on disk yet
   core::WriteBatch batch;
   batch.Delete(core::UnrelayedKey(options_.stream));

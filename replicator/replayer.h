@@ -44,7 +44,11 @@ struct ReplayerOptions {
   uint64_t reader_credit_bytes = 4 << 20;
   uint64_t session_base = 1;
   uint64_t waiting_bytes_max = 16 << 20;
+  bool is_fed = false;  // It pulls nothing, and gets its entries through Feed.
 };
+
+// Moves `end` to the end of `run`, if that is further. An empty run ends before its first seq.
+void ExtendEnd(const quorum_queue::EntryRun& run, RelayEnd* end);
 
 class Replayer {
  public:
@@ -60,6 +64,8 @@ class Replayer {
   void SetReplicas(Instant now, std::vector<uint8_t> replicas, Outbox* out);
   // Answer to LoadRelay. REQUIRES: it was asked for.
   void Loaded(Instant now, quorum_queue::EntryRun run, Outbox* out);
+  // Takes entries from a relay stream, and skips those that it has. REQUIRES: options.is_fed.
+  void Feed(quorum_queue::EntryRun run);
   // Applies entries that the relay log has on disk (tokens up to `persisted`), until about
   // `bytes_max` of payload are done. Returns the bytes.
   uint64_t ApplySome(Instant now, uint64_t persisted, uint64_t bytes_max, Outbox* out);
@@ -94,6 +100,7 @@ class Replayer {
   Incarnation snapshot_from() const { return snapshot_from_; }
   StreamId stream() const { return options_.stream; }
   Seq applied() const { return applier_.applied(); }
+  uint64_t waiting_bytes() const { return waiting_.bytes(); }
   // All that it was given, in this life and before, is applied.
   bool settled() const { return relay_done_ && waiting_.empty(); }
 

@@ -58,9 +58,13 @@ ShardPrimary::ShardPrimary(ShardPrimaryOptions options, core::Store* store, qq::
     : options_(std::move(options)),
       store_(store),
       replicas_(grant.groups),
-      writer_(std::make_unique<qq::Writer>(WriterOptionsOf(options_), std::move(grant))),
+      grant_(std::move(grant)),
+      writer_(options_.is_member ? nullptr
+                                 : std::make_unique<qq::Writer>(WriterOptionsOf(options_), grant_)),
+      may_serve_(!options_.is_member),
+      reading_slot_(options_.reading_slot),
       applier_(stream(), {options_.self, options_.shards, options_.takeovers, options_.pending},
-               store),
+               store, options_.is_member),
       applied_at_start_(applier_.applied()),
       sessions_(options_.session_base),
       commands_(options_.shard, options_.commands_queued_max, options_.command_timeout),
@@ -73,6 +77,7 @@ ShardPrimary::ShardPrimary(ShardPrimaryOptions options, core::Store* store, qq::
 // ---- writer and reader
 
 void ShardPrimary::StepWriter(Instant now, qq::WriterEvent event, Outbox* out) {
+  if (writer_ == nullptr) return ApplyCommitted(now, out);
   writer_effects_.clear();
   writer_->Step(now, std::move(event), &writer_effects_);
   for (qq::WriterEffect& effect : writer_effects_) {
@@ -85,11 +90,13 @@ void ShardPrimary::StepWriter(Instant now, qq::WriterEvent event, Outbox* out) {
       uncommitted_since_.reset();
       commit_is_overdue_ = false;
     } else if (auto* stopped = std::get_if<qq::StoppedEffect>(&effect)) {
-      out->Warn("fenced", fmt::format("stream={} by={}", stream(), stopped->by));
-      out->Stop(
-          fmt::format("stream {} was fenced with writer epoch {}: a replica's disk was replaced "
-                      "(start this daemon again), or another daemon of this region runs",
-                      stream(), stopped->by));
+      if (!options_.is_member) {
+        out->Warn("fenced", fmt::format("stream={} by={}", stream(), stopped->by));
+      }
+      Lose(fmt::format("stream {} was fenced with writer epoch {}: a replica's disk was replaced "
+                       "(start this daemon again), or another daemon of this region runs",
+                       stream(), stopped->by),
+           out);
     }
   }
   ApplyCommitted(now, out);
@@ -100,7 +107,7 @@ void ShardPrimary::StepReader(Instant now, qq::ReaderEvent event, Outbox* out) {
   reader_->Step(now, std::move(event), &reader_effects_);
   for (qq::ReaderEffect& effect : reader_effects_) {
     if (auto* send = std::get_if<qq::SendRead>(&effect)) {
-      const auto order = replicas_.InReadingOrder(options_.shard);
+      const auto order = replicas_.InReadingOrder(options_.shard, reading_slot_);
       out->Send(options_.self, order[send->replica], std::move(send->read));
     } else if (auto* deliver = std::get_if<qq::DeliverEffect>(&effect)) {
       held_nowhere_.reset();
@@ -139,14 +146,33 @@ void ShardPrimary::Opened(Instant now, Seq open, Outbox* out) {
 // With nothing under way the writer before had committed all that it sent.
 void ShardPrimary::Reopened(Seq open, Outbox* out) {
   if (open != applier_.applied() + 1) {
-    out->Stop(
-        fmt::format("stream {} was opened again at entry {} after entry {}: another process has "
-                    "taken over in between",
-                    stream(), open, applier_.applied()));
+    Lose(fmt::format("stream {} was opened again at entry {} after entry {}: another process has "
+                     "taken over in between",
+                     stream(), open, applier_.applied()),
+         out);
     return;
   }
   committed_ = open;
   in_flight_.push_back({open, "", 0, {}, {}, InFlight::Kind::kOpen});
+}
+
+void ShardPrimary::Lose(std::string why, Outbox* out) {
+  if (!options_.is_member) return out->Stop(std::move(why));
+  is_deposed_ = true;
+  Stop("another node has become the primary", out);
+}
+
+void ShardPrimary::Promote(Instant now, qq::Grant grant, Outbox* out) {
+  if (writer_ != nullptr) return Regrant(std::move(grant));
+  StartWriter(now, std::move(grant), out);
+}
+
+void ShardPrimary::ReadAt(Instant now, const RegionReplicas& replicas, uint8_t slot, Outbox* out) {
+  reading_slot_ = slot;
+  if (writer_ == nullptr) replicas_ = replicas;
+  if (reader_ == nullptr || stopped_) return;
+  StartReader(reader_->Status().next);
+  StepReader(now, qq::ReaderTick{}, out);
 }
 
 void ShardPrimary::StartReader(Seq from) {
@@ -180,8 +206,13 @@ void ShardPrimary::TakeOverIfRegranted(Instant now, Outbox* out) {
   if (serves_again_soon && writer_->Status().phase != qq::WriterPhase::kFencing) return;
   qq::Grant grant = *std::exchange(regrant_, std::nullopt);
   out->Tell("regranted", fmt::format("stream={} epoch={}", stream(), grant.epoch));
-  replicas_ = RegionReplicas(grant.groups);
-  writer_ = std::make_unique<qq::Writer>(WriterOptionsOf(options_), std::move(grant));
+  StartWriter(now, std::move(grant), out);
+}
+
+void ShardPrimary::StartWriter(Instant now, qq::Grant grant, Outbox* out) {
+  grant_ = std::move(grant);
+  replicas_ = RegionReplicas(grant_.groups);
+  writer_ = std::make_unique<qq::Writer>(WriterOptionsOf(options_), grant_);
   open_.reset();
   trim_told_ = Seq(0);
   flush_ = false;
@@ -206,10 +237,10 @@ void ShardPrimary::CatchUp(Instant now, Outbox* out) {
   }
   if (!open_.has_value() || applier_.applied() < *open_) return;
   if (applier_.applied() > *open_ || !catch_up_.empty()) {
-    out->Stop(
-        fmt::format("stream {} goes on after this process opened it at entry {}: another "
-                    "process has taken over",
-                    stream(), *open_));
+    Lose(fmt::format("stream {} goes on after this process opened it at entry {}: another "
+                     "process has taken over",
+                     stream(), *open_),
+         out);
     return;
   }
   reader_.reset();
@@ -231,7 +262,7 @@ void ShardPrimary::BecomeReady(Outbox* out) {
     return applied >= awaited.seq ||
            (options_.takeovers != nullptr && applied >= options_.takeovers->CutOf(awaited.stream));
   });
-  if (!awaited_->empty()) return;
+  if (!awaited_->empty() || !may_serve_) return;
   StartEvaluating();
   last_tail_ = applier_.applied();  // perhaps: an earlier life did not write that down
   out->Tell("shard_ready", fmt::format("stream={} pending={}", stream(), pending_count_));
@@ -411,7 +442,7 @@ void ShardPrimary::Answer(Instant now, uint8_t replica, qq::ReplicaAnswer answer
   if (auto* read = std::get_if<qq::ReadAnswer>(&answer)) {
     // After catching up, what the last reader asked for may still arrive.
     if (reader_ != nullptr) {
-      const auto at = IndexIn(replicas_.InReadingOrder(options_.shard), replica);
+      const auto at = IndexIn(replicas_.InReadingOrder(options_.shard, reading_slot_), replica);
       if (at.has_value()) StepReader(now, qq::ReadAnswerReceived{*at, std::move(*read)}, out);
     } else {
       keeper_.Answer(now, replica, std::move(*read), out);
@@ -443,7 +474,8 @@ void ShardPrimary::Execute(Instant now, Ticket ticket, core::Command command, Ou
 
 void ShardPrimary::AddPending(core::PendingIntent intent) {
   if (evaluator_ == nullptr) {
-    stored_pending_bytes_ += intent.bytes.size();
+    // A follower never consumes, so its intents must not hold up replay.
+    if (!options_.is_member) stored_pending_bytes_ += intent.bytes.size();
     return;
   }
   const auto found = sources_.find({intent.role, intent.source});
@@ -506,6 +538,7 @@ void ShardPrimary::Report(core::Report report) {
 void ShardPrimary::EndOfTurn(Instant now, core::WallMs wall, Outbox* out) {
   if (stopped_) return;
   CatchUp(now, out);
+  if (stopped_) return;
   if (evaluator_ == nullptr && awaited_.has_value()) BecomeReady(out);
   TakeOverIfRegranted(now, out);
   ActByTakeovers(wall, out);
@@ -593,6 +626,7 @@ void ShardPrimary::DraftEntry(Instant now, core::WallMs wall, Outbox* out) {
     in_flight_.back().kept = std::max(in_flight_.back().kept, kept);
     // What these answers say may stand in an entry that is not committed yet.
     in_flight_.back().commands += commands;
+    in_flight_.back().later_commands += commands;
   } else {
     keeper_.Applied(kept);
     commands_.AnswerFirst(commands, out);
@@ -678,10 +712,12 @@ void ShardPrimary::ApplyCommitted(Instant now, Outbox* out) {
     if (kind == InFlight::Kind::kDrafted) evaluator_->Applied();
     if (entry.has_tail) last_tail_ = entry.seq;
     keeper_.Applied(entry.kept);
-    const size_t commands = entry.commands;
+    const size_t later_commands = entry.later_commands;
+    const size_t commands = entry.commands - later_commands;
     in_flight_bytes_ -= entry.payload.size();
     in_flight_.pop_front();
-    commands_.AnswerFirst(commands, out);
+    commands_.AnswerFirst(commands, out, true);
+    commands_.AnswerFirst(later_commands, out);
     if (kind == InFlight::Kind::kTakeover) StartEvaluating();
   }
 }
@@ -694,7 +730,7 @@ std::optional<Instant> ShardPrimary::NextDeadline() const {
   const auto add = [&](std::optional<Instant> deadline) {
     if (deadline.has_value() && (!first.has_value() || *deadline < *first)) first = deadline;
   };
-  add(writer_->NextDeadline());
+  if (writer_ != nullptr) add(writer_->NextDeadline());
   if (reader_ != nullptr) add(reader_->NextDeadline());
   if (sweep_.has_value() && HasRoom()) add(sweep_->next());
   add(keeper_.NextDeadline());
@@ -706,12 +742,13 @@ std::optional<Instant> ShardPrimary::NextDeadline() const {
 
 std::string ShardPrimary::WhyNot() const {
   if (stopped_) return "the region stops";
-  if (applier_.blocked()) return "its store refuses writes; is the disk full?";
+  if (!applier_.store_error().empty()) return "its store refuses writes; is the disk full?";
   if (trimmed_.has_value()) {
     return fmt::format(
         "its stream begins at entry {} and the store ends at {}: it needs a bootstrap", *trimmed_,
         applier_.applied());
   }
+  if (writer_ == nullptr) return "it has no primary";
   const qq::WriterStatus writer = writer_->Status();
   if (!open_.has_value()) {
     std::string why = "it takes over its stream";
@@ -724,7 +761,7 @@ std::string ShardPrimary::WhyNot() const {
   if (!awaited_.has_value()) {
     return fmt::format("it replays its stream: entry {} of {}", applier_.applied(), *open_);
   }
-  if (awaited_->empty()) return "it starts";
+  if (awaited_->empty()) return may_serve_ ? "it starts" : "it replays its relay stream";
   const Awaited& awaited = awaited_->front();
   return fmt::format(
       "it waits until entry {} of stream {} is replayed here, which it used before a "
@@ -734,10 +771,11 @@ std::string ShardPrimary::WhyNot() const {
 
 std::optional<WriteStall> ShardPrimary::Stall() const {
   using Cause = WriteStall::Cause;
-  if (applier_.blocked()) {
+  if (!applier_.store_error().empty()) {
     return WriteStall{Cause::kStoreFailing,
                       "the row store refuses writes: " + applier_.store_error()};
   }
+  if (writer_ == nullptr) return std::nullopt;
   const qq::WriterStatus writer = writer_->Status();
   if (!writer.has_quorum) {
     std::vector<uint8_t> silent;
@@ -766,12 +804,22 @@ std::vector<uint8_t> ShardPrimary::WaitingFor(const qq::WriterStatus& writer) co
   return numbers;
 }
 
+ShardRole ShardPrimary::Role() const {
+  ShardRole role{ready(), is_deposed_};
+  if (role.serves && open_.has_value()) role.open_grant = &grant_;
+  role.has_unread_tail = std::ranges::any_of(tails_, [&](const auto& tail) {
+    return tail.second.committed() > Seq(0) &&
+           tail.second.committed() > core::ReconciledThrough(*store_, acts_by_, tail.first);
+  });
+  return role;
+}
+
 ShardStatus ShardPrimary::Status() const {
   ShardStatus status;
   status.shard = options_.shard;
   status.ready = ready();
   if (!status.ready) status.why_not = WhyNot();
-  status.writer = writer_->Status();
+  if (writer_ != nullptr) status.writer = writer_->Status();
   status.waiting_for = WaitingFor(status.writer);
   status.open = open_;
   status.applied = applier_.applied();
@@ -785,7 +833,12 @@ StreamLag ShardPrimary::Lag() const {
   StreamLag lag;
   lag.stream = stream();
   lag.applied = applier_.applied();
-  lag.committed = std::max(writer_->Status().committed, lag.applied);
+  lag.committed = lag.applied;
+  if (writer_ != nullptr) {
+    lag.committed = std::max(lag.committed, writer_->Status().committed);
+  } else if (reader_ != nullptr) {
+    lag.committed = std::max(lag.committed, reader_->Status().committed);
+  }
   lag.heard = heard_;
   lag.applied_written_at = applier_.written_at();
   lag.begins_at = trimmed_;

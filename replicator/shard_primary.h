@@ -5,6 +5,8 @@
 //
 //   CatchingUp --(applied: own stream to Open, and what it consumed)--> Ready --(fenced)--> Stopped
 //
+//   On a node:  Following --(Promote)--> CatchingUp, and a fence ends in Deposed
+//
 //   Ready, a new grant:  --(nothing under way)--> another writer takes over --(Open)--> goes on
 //
 //   a command:  queued --(turn ends)--> evaluated --> in flight --(committed)--> applied --> Done
@@ -71,11 +73,14 @@ struct ShardPrimaryOptions {
   const core::ClockHistory* clock = nullptr;  // The region's, which outlives the shard.
   // Of the other regions: when one dies, its tail is read from there.
   std::map<Incarnation, RegionReplicas> others;
+  bool is_member = false;    // As in RegionOptions.
+  uint8_t reading_slot = 0;  // The replica of each group that it reads first.
 };
 
 class ShardPrimary {
  public:
-  // Takes over the stream with `grant` from the first Tick on. `store` outlives it.
+  // Takes over the stream with `grant` from the first Tick on. `store` outlives it. A member's
+  // grant has epoch 0 and only names the groups; it follows the stream until Promote.
   ShardPrimary(ShardPrimaryOptions options, core::Store* store, quorum_queue::Grant grant);
 
   // ---- events
@@ -92,6 +97,10 @@ class ShardPrimary {
   // The stream is taken over with this grant by another writer, at the end of a turn with nothing
   // under way. An older one is ignored.
   void Regrant(quorum_queue::Grant grant);
+  // See the events of the same names in region.h.
+  void Promote(Instant now, quorum_queue::Grant grant, Outbox* out);
+  void MayServe() { may_serve_ = true; }
+  void ReadAt(Instant now, const RegionReplicas& replicas, uint8_t slot, Outbox* out);
   // Ids come from there from now on.
   void UseIds(const core::IdRange& ids);
   // From a replica of another region, which may be dead.
@@ -122,8 +131,14 @@ class ShardPrimary {
   // Up to where the intents for an away region need no entry of this stream any more.
   Seq KeptThrough(Incarnation region) const { return keeper_.through(region); }
   // Of commits, which ReleaseNews lets go; and among them of one that another region acts on.
-  bool HoldsNews() const { return writer_->HoldsNews(); }
+  bool HoldsNews() const { return writer_ != nullptr && !stopped_ && writer_->HoldsNews(); }
   bool HoldsAwaitedNews() const { return applier_.last_awaited() > released_ && HoldsNews(); }
+  // Of a commit with an intent for another shard of this region.
+  bool HoldsNewsForShards() const {
+    return applier_.last_for_own_shards() > released_ && HoldsNews();
+  }
+  ShardRole Role() const;
+  Seq applied() const { return applier_.applied(); }
   // EndOfTurn has more to do at once.
   bool more() const { return more_; }
   bool ready() const { return evaluator_ != nullptr && !stopped_; }
@@ -155,8 +170,9 @@ class ShardPrimary {
     IntentKeeper::Progress kept;       // what the intent keeper has come to with it
     // Nothing was drafted for the others: the Open of a writer with a new grant, a Takeover.
     enum class Kind : uint8_t { kDrafted, kOpen, kTakeover } kind = Kind::kDrafted;
-    uint64_t log_bytes = 0;  // of the payload, as the stream has it
-    bool has_tail = false;   // it says how far a dead region's stream is read
+    uint64_t log_bytes = 0;     // of the payload, as the stream has it
+    bool has_tail = false;      // it says how far a dead region's stream is read
+    size_t later_commands = 0;  // Those of `commands` that were evaluated after it was drafted.
   };
   // Intents from one stream.
   struct Source {
@@ -172,6 +188,9 @@ class ShardPrimary {
   void StepReader(Instant now, quorum_queue::ReaderEvent event, Outbox* out);
   void Opened(Instant now, Seq open, Outbox* out);
   void Reopened(Seq open, Outbox* out);
+  // Another writer has the stream. A member is deposed, and any other region stops.
+  void Lose(std::string why, Outbox* out);
+  void StartWriter(Instant now, quorum_queue::Grant grant, Outbox* out);
   void StartReader(Seq from);
   void TakeOverIfRegranted(Instant now, Outbox* out);
   void CatchUp(Instant now, Outbox* out);
@@ -211,7 +230,11 @@ class ShardPrimary {
   const ShardPrimaryOptions options_;
   core::Store* store_;
   RegionReplicas replicas_;  // of the grant
-  std::unique_ptr<quorum_queue::Writer> writer_;
+  quorum_queue::Grant grant_;
+  std::unique_ptr<quorum_queue::Writer> writer_;  // Null in a follower.
+  bool may_serve_;
+  bool is_deposed_ = false;
+  uint8_t reading_slot_;
   std::optional<quorum_queue::Grant> regrant_;  // for the next writer
   Applier applier_;
   const Seq applied_at_start_;

@@ -1,1 +1,1 @@
-homeport_folder(COLD USES cli/local cli/migrate)
+homeport_folder(COLD USES cli/failover)

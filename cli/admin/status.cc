@@ -6,6 +6,7 @@
 #include <chrono>
 #include <thread>
 
+#include "cli/admin/node_table.h"
 #include "cli/admin/status_problems.h"
 #include "cli/common/region_orders.h"
 #include "cli/common/verbs.h"
@@ -53,6 +54,10 @@ Json ToJson(const ClusterConfig& config, const core::RegionConfig& region,
                     {"up", probe.replicas[i].up}};
     if (!probe.replicas[i].up) replica["why_not"] = probe.replicas[i].why_not;
     json["replicas"].push_back(std::move(replica));
+  }
+  json["nodes"] = NodesAsJson(region, probe.report);
+  if (probe.report && !probe.report->blocked_zone.empty()) {
+    json["blocked_zone"] = probe.report->blocked_zone;
   }
   json["shards"] = Json::array();
   if (!probe.report) return json;
@@ -211,6 +216,16 @@ void PrintRegions(const ClusterConfig& config, const std::vector<RegionProbe>& p
 void PrintAsTable(const ClusterConfig& config, const std::vector<RegionProbe>& probes,
                   const std::vector<ClusterProblem>& problems, const std::optional<UpState>& up) {
   PrintRegions(config, probes, problems);
+  Table nodes = NewNodeTable();
+  const core::Takeovers takeovers = TakeoversOf(probes);
+  for (size_t i = 0; i < probes.size(); ++i) {
+    if (takeovers.IsDead(config.regions[i].incarnation)) continue;
+    AddNodeRows(config.regions[i], probes[i].report, &nodes);
+  }
+  if (!nodes.empty()) {
+    PrintLine("");
+    nodes.Print();
+  }
   Table lags({"AT", "OF", "COMMITTED", "APPLIED", "LAG ENTRIES", "LAG SECONDS", "HEARD"});
   for (const Lag& lag : LagsOf(config, probes)) {
     lags.Add({lag.at, lag.of, FormatCount(lag.committed), FormatCount(lag.committed - lag.entries),
@@ -224,7 +239,8 @@ void PrintAsTable(const ClusterConfig& config, const std::vector<RegionProbe>& p
   if (!up) return;
   Table processes({"PROCESS", "REGION", "REPLICA", "PID", "RESTARTS"});
   for (const UpProcess& process : up->processes) {
-    processes.Add({process.role, process.region.empty() ? "-" : process.region,
+    processes.Add({process.node != 0 ? fmt::format("node {}", process.node) : process.role,
+                   process.region.empty() ? "-" : process.region,
                    process.replica == 0 ? "-" : std::to_string(process.replica),
                    process.pid == 0 ? "dead" : std::to_string(process.pid),
                    std::to_string(process.restarts)});

@@ -9,6 +9,8 @@
 
 #include "cli/common/http_get.h"
 #include "cli/common/region_orders.h"
+#include "coordination/backends/blocking.h"
+#include "coordination/backends/open.h"
 
 namespace homeport::cli {
 namespace {
@@ -28,9 +30,12 @@ ReplicaProbe Probe(const core::ReplicaConfig& replica) {
 // A daemon that must not serve opens no gateway, but says at /readyz why, and what to do.
 // Its code does not tell: it is ready to give its tail out.
 std::string ReadinessOf(const core::RegionConfig& region) {
-  const auto answer = HttpGet(region.http, "/readyz", kProbeTimeout);
-  if (!answer.ok() || answer->body == "ok\n") return "";
-  return answer->body.substr(0, answer->body.find('\n'));
+  for (const std::string& address : region.HttpAddresses()) {
+    const auto answer = HttpGet(address, "/readyz", kProbeTimeout);
+    if (answer.ok() && answer->body != "ok\n")
+      return answer->body.substr(0, answer->body.find('\n'));
+  }
+  return "";
 }
 
 // Returns the error with which the region's daemon last exited, if `homeport up` keeps its log on
@@ -39,9 +44,12 @@ std::string LastErrorOf(const ClusterConfig& config, const core::RegionConfig& r
   constexpr std::streamoff kTailBytes = 64 << 10;
   constexpr std::string_view kWhy = " why=";
   std::string error;
-  for (const char* role : {"all", "region"}) {
-    std::ifstream log(fmt::format("{}/logs/{}-{}.log", config.data, role, region.name),
-                      std::ios::ate);
+  std::vector<std::string> processes = {"all-" + region.name, "region-" + region.name};
+  for (const core::NodeConfig& node : region.nodes) {
+    processes.push_back(fmt::format("node-{}-{}", region.name, node.number));
+  }
+  for (const std::string& process : processes) {
+    std::ifstream log(fmt::format("{}/logs/{}.log", config.data, process), std::ios::ate);
     if (!log) continue;
     log.seekg(std::max<std::streamoff>(0, log.tellg() - kTailBytes));
     for (std::string line; std::getline(log, line);) {
@@ -151,27 +159,44 @@ std::vector<core::RegionState> OrdersOf(const std::vector<RegionProbe>& probes) 
   return states;
 }
 
+Result<coordination::StoreStatus> ProbeStore(const ClusterConfig& config,
+                                             const core::CoordinationConfig& store) {
+  constexpr std::chrono::seconds kAskWithin{5};
+  core::Context context;
+  ASSIGN_OR_RETURN(auto client, coordination::OpenStore(context, config.cluster, store));
+  return coordination::BlockingStore(std::move(client))
+      .AskFor<coordination::StoreStatus>(coordination::AskStatus{}, kAskWithin);
+}
+
+RegionProbe ProbeRegion(const ClusterConfig& config, const core::RegionConfig& region,
+                        const Result<router::Client*>& client) {
+  RegionProbe probe;
+  for (const core::ReplicaConfig& replica : region.replicas)
+    probe.replicas.push_back(Probe(replica));
+  auto report = client.ok() ? (*client)->ReportOf(region.name) : client.status();
+  if (report.ok()) {
+    probe.report = std::move(report).value();
+    MarkUnusedReplicas(**client, region, &probe);
+    return probe;
+  }
+  probe.readiness = ReadinessOf(region);
+  probe.why_not = probe.readiness.empty()
+                      ? report.status().message()
+                      : "its gateway does not answer, and its daemon says: " + probe.readiness;
+  const std::string error = probe.readiness.empty() ? LastErrorOf(config, region) : "";
+  if (!error.empty()) probe.why_not = "its daemon exited: " + error;
+  return probe;
+}
+
 // Each region is given a few seconds: a dead one must not hold up the rest.
 std::vector<RegionProbe> ProbeAll(const Globals& globals, const ClusterConfig& config) {
   const auto connection = ConnectCluster(globals, kRegionTimeout);
+  const Result<router::Client*> client =
+      connection.ok() ? Result<router::Client*>(connection->client.get()) : connection.status();
   std::vector<RegionProbe> probes;
+  probes.reserve(config.regions.size());
   for (const core::RegionConfig& region : config.regions) {
-    RegionProbe& probe = probes.emplace_back();
-    for (const core::ReplicaConfig& replica : region.replicas) {
-      probe.replicas.push_back(Probe(replica));
-    }
-    auto report = connection.ok() ? connection->client->ReportOf(region.name) : connection.status();
-    if (report.ok()) {
-      probe.report = std::move(report).value();
-      MarkUnusedReplicas(*connection->client, region, &probe);
-    } else {
-      probe.readiness = ReadinessOf(region);
-      probe.why_not = probe.readiness.empty()
-                          ? report.status().message()
-                          : "its gateway does not answer, and its daemon says: " + probe.readiness;
-      const std::string error = probe.readiness.empty() ? LastErrorOf(config, region) : "";
-      if (!error.empty()) probe.why_not = "its daemon exited: " + error;
-    }
+    probes.push_back(ProbeRegion(config, region, client));
   }
   return probes;
 }

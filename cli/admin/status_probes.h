@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cli/common/verbs.h"
+#include "coordination/protocol/coordination_store.h"
 #include "core/messaging/model/operations.h"
 
 namespace homeport::cli {
@@ -38,6 +39,12 @@ struct TailLook {
   uint64_t left = 0;   // Entries that the successor has not reconciled.
 };
 
+// Returns the state of the global coordination store or of a regional store.
+Result<coordination::StoreStatus> ProbeStore(const ClusterConfig& config,
+                                             const core::CoordinationConfig& store);
+// Returns the probe of one region. `client` is the outcome of connecting to the cluster.
+RegionProbe ProbeRegion(const ClusterConfig& config, const core::RegionConfig& region,
+                        const Result<router::Client*>& client);
 // Returns one probe for each region, in the order of the configuration.
 std::vector<RegionProbe> ProbeAll(const Globals& globals, const ClusterConfig& config);
 

@@ -6,8 +6,6 @@
 #include <map>
 #include <utility>
 
-#include "coordination/backends/blocking.h"
-#include "coordination/backends/open.h"
 #include "core/os/http.h"
 
 namespace homeport::cli {
@@ -15,7 +13,8 @@ namespace {
 
 using router::RegionReport;
 
-constexpr double kLagSecondsMax = 30;  // The same as the alert RegionBehind.
+constexpr double kLagSecondsMax = 30;            // The same as the alert RegionBehind.
+constexpr uint64_t kNodeLagEntriesMax = 10'000;  // The same as the alert NodeBehind.
 constexpr int64_t kSilenceMsMax = 30'000;
 constexpr std::chrono::seconds kAskWithin{5};
 
@@ -29,6 +28,7 @@ class RegionProblems {
   void AddAll(const RegionProbe& probe) {
     if (probe.report) {
       AddReported(*probe.report);
+      AddNodes(*probe.report);
       AddAway(*probe.report);
       AddMissingEntries(*probe.report);
     } else {
@@ -69,6 +69,22 @@ class RegionProblems {
       if (shard.ready) continue;
       Add("not_ready", fmt::format("{} shard {} {}", name_, shard.shard.value(), shard.why_not));
     }
+  }
+
+  void AddNodes(const RegionReport& report) {
+    for (const RegionReport::Node& node : report.nodes) {
+      const std::string which = fmt::format("{} node {} in zone {}", name_, node.number, node.zone);
+      if (!node.is_up) {
+        Add("node_down",
+            which + (node.is_listed ? " is down" : " is down, or still copying its rows"));
+      } else if (!node.is_caught_up && node.lag_entries > kNodeLagEntriesMax) {
+        Add("node_behind", fmt::format("{} is {} entries behind", which, node.lag_entries));
+      }
+    }
+    if (report.blocked_zone.empty()) return;
+    Add("zone_blocked",
+        fmt::format("{0} zone {1} is blocked; `homeport zone unblock {0}/{1}` ends that", name_,
+                    report.blocked_zone));
   }
 
   void AddAway(const RegionReport& report) {
@@ -123,15 +139,21 @@ class RegionProblems {
   std::vector<ClusterProblem>* out_;
 };
 
+void AddRegionalStoreProblems(const ClusterConfig& config, const core::RegionConfig& region,
+                              std::vector<ClusterProblem>* problems) {
+  const auto status = ProbeStore(config, region.store);
+  if (!status.ok()) return;  // The region's own report names this problem.
+  for (const coordination::Member& member : status->members) {
+    if (member.up) continue;
+    problems->push_back({region.name, "regional_store",
+                         fmt::format("member {} of the regional store of {} is down",
+                                     member.endpoint, region.name)});
+  }
+}
+
 void AddCoordinationProblems(const ClusterConfig& config, std::vector<ClusterProblem>* problems) {
   if (config.coordination.kind == core::CoordinationKind::kNone) return;
-  core::Context context;
-  const auto ask = [&]() -> Result<coordination::StoreStatus> {
-    ASSIGN_OR_RETURN(auto client, coordination::OpenCoordination(context, config));
-    coordination::BlockingStore store(std::move(client));
-    return store.AskFor<coordination::StoreStatus>(coordination::AskStatus{}, kAskWithin);
-  };
-  const auto status = ask();
+  const auto status = ProbeStore(config, config.coordination);
   if (!status.ok()) {
     problems->push_back(
         {"", "coordination_down", "the coordination store is down: " + status.status().message()});
@@ -174,6 +196,10 @@ std::vector<ClusterProblem> AskForMoreProblems(const Globals& globals, const Clu
   std::vector<ClusterProblem> problems;
   AddCoordinationProblems(config, &problems);
   const core::Takeovers takeovers = TakeoversOf(probes);
+  for (const core::RegionConfig& region : config.regions) {
+    if (region.nodes.empty() || takeovers.IsDead(region.incarnation)) continue;
+    AddRegionalStoreProblems(config, region, &problems);
+  }
   if (takeovers.count() == 0) return problems;  // Only a failover creates conflicts.
   const auto connection = ConnectCluster(globals, kAskWithin);
   for (size_t i = 0; i < probes.size() && connection.ok(); ++i) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <thread>
 
 #include "cli/common/verbs.h"
@@ -17,16 +18,58 @@ using Clock = std::chrono::steady_clock;
 using Positions = std::map<core::StreamId, uint64_t>;
 
 constexpr std::chrono::milliseconds kLookEvery{100};
+constexpr std::chrono::seconds kConnectWithin{3};
 
 struct Look {
   Positions committed;    // the highest any region tells of
   std::string waits_for;  // empty: all is applied everywhere, nothing is on its way
 };
 
-Result<std::vector<RegionReport>> AskAll(router::Client& client, const ClusterConfig& config) {
-  std::vector<RegionReport> reports;
+// One copy of the rows: that of a region's daemon, or that of one of its nodes.
+struct Store {
+  std::string region;
+  uint8_t node = 0;
+  std::shared_ptr<router::Client> pinned;  // Null unless it is a node's.
+
+  router::Client& Via(router::Client& client) const { return pinned ? *pinned : client; }
+  std::string Name() const { return node != 0 ? fmt::format("{}/{}", region, node) : region; }
+};
+
+Result<std::vector<Store>> StoresOf(router::Client& client, const ClusterConfig& config,
+                                    std::vector<std::string>* nodes_down) {
+  std::vector<Store> stores;
   for (const core::RegionConfig& region : config.regions) {
-    ASSIGN_OR_RETURN(reports.emplace_back(), client.ReportOf(region.name));
+    if (region.nodes.empty()) {
+      stores.push_back({region.name, 0, nullptr});
+      continue;
+    }
+    ASSIGN_OR_RETURN(const RegionReport report, client.ReportOf(region.name));
+    if (report.nodes.empty()) stores.push_back({region.name, 0, nullptr});  // Not converted yet.
+    for (const RegionReport::Node& node : report.nodes) {
+      Store store{region.name, node.number, nullptr};
+      if (!node.is_up) {
+        nodes_down->push_back(store.Name());
+        continue;
+      }
+      const core::NodeConfig* configured = region.FindNode(node.number);
+      router::ClientOptions options;
+      options.gateways = {{region.name, region.incarnation,
+                           configured != nullptr ? configured->gateway : node.gateway}};
+      options.operator_secret = config.secret;
+      options.connect_timeout = kConnectWithin;
+      options.is_pinned = true;
+      ASSIGN_OR_RETURN(store.pinned, router::Client::Connect(std::move(options)));
+      stores.push_back(std::move(store));
+    }
+  }
+  return stores;
+}
+
+Result<std::vector<RegionReport>> AskAll(router::Client& client, const std::vector<Store>& stores) {
+  std::vector<RegionReport> reports;
+  for (const Store& store : stores) {
+    ASSIGN_OR_RETURN(reports.emplace_back(), store.Via(client).ReportOf(store.region));
+    reports.back().region = store.Name();
   }
   return reports;
 }
@@ -101,12 +144,13 @@ Look LookAt(const ClusterConfig& config, const std::vector<RegionReport>& report
 // Two looks in a row that find all at rest at the same positions: what one region sent after it was
 // asked and another had not received when it was asked shows in the second.
 Result<Positions> AwaitRest(router::Client& client, const ClusterConfig& config,
-                            const VerifyOptions& options, Clock::time_point deadline) {
+                            const std::vector<Store>& stores, const VerifyOptions& options,
+                            Clock::time_point deadline) {
   Positions before;
   bool rested_before = false;
   std::string waits_for;
   while (true) {
-    const auto reports = AskAll(client, config);
+    const auto reports = AskAll(client, stores);
     Look look = reports.ok() ? LookAt(config, *reports) : Look{{}, reports.status().message()};
     const bool rests = look.waits_for.empty();
     if (rests && rested_before && before == look.committed) return before;
@@ -124,15 +168,15 @@ Result<Positions> AwaitRest(router::Client& client, const ClusterConfig& config,
 }
 
 void Compare(core::ShardId shard,
-             const std::vector<std::pair<std::string, std::vector<core::TableDigest>>>& copies,
+             const std::vector<std::pair<const Store*, std::vector<core::TableDigest>>>& copies,
              VerifyReport* report) {
   std::map<std::string, Difference> tables;
-  for (const auto& [region, digests] : copies) {
+  for (const auto& [store, digests] : copies) {
     for (const core::TableDigest& digest : digests) {
       Difference& table = tables[digest.table];
       table.shard = shard;
       table.table = digest.table;
-      table.copies.push_back({region, digest.rows, digest.digest});
+      table.copies.push_back({store->region, digest.rows, digest.digest, store->node});
     }
   }
   for (auto& [name, table] : tables) {
@@ -147,12 +191,14 @@ void Compare(core::ShardId shard,
   }
 }
 
-Status CompareAll(router::Client& client, const ClusterConfig& config, VerifyReport* report) {
+Status CompareAll(router::Client& client, const ClusterConfig& config,
+                  const std::vector<Store>& stores, VerifyReport* report) {
   for (uint16_t shard = 0; shard < config.shards; ++shard) {
-    std::vector<std::pair<std::string, std::vector<core::TableDigest>>> copies;
-    for (const core::RegionConfig& region : config.regions) {
-      ASSIGN_OR_RETURN(auto digests, client.DigestOf(region.name, core::ShardId(shard)));
-      copies.emplace_back(region.name, std::move(digests));
+    std::vector<std::pair<const Store*, std::vector<core::TableDigest>>> copies;
+    for (const Store& store : stores) {
+      ASSIGN_OR_RETURN(auto digests,
+                       store.Via(client).DigestOf(store.region, core::ShardId(shard)));
+      copies.emplace_back(&store, std::move(digests));
     }
     Compare(core::ShardId(shard), copies, report);
   }
@@ -167,14 +213,21 @@ Result<VerifyReport> Verify(router::Client& client, const ClusterConfig& configu
   const auto deadline = begun + options.timeout;
   ASSIGN_OR_RETURN(const ClusterConfig config, LiveRegions(client, configured));
   while (true) {
-    ASSIGN_OR_RETURN(const Positions before, AwaitRest(client, config, options, deadline));
     VerifyReport report;
+    const auto stores = StoresOf(client, config, &report.nodes_down);
+    if (!stores.ok() && Clock::now() > deadline) return stores.status();
+    if (!stores.ok()) {
+      std::this_thread::sleep_for(kLookEvery);
+      continue;
+    }
+    report.nodes = stores->size() - std::ranges::count(*stores, 0, &Store::node);
+    ASSIGN_OR_RETURN(const Positions before, AwaitRest(client, config, *stores, options, deadline));
     report.regions = config.regions.size();
     report.waited_s = std::chrono::duration<double>(Clock::now() - begun).count();
     for (const auto& [stream, position] : before) report.entries += position;
-    const Status compared = CompareAll(client, config, &report);
+    const Status compared = CompareAll(client, config, *stores, &report);
     if (!compared.ok() && Clock::now() > deadline) return compared;
-    ASSIGN_OR_RETURN(const Positions after, AwaitRest(client, config, options, deadline));
+    ASSIGN_OR_RETURN(const Positions after, AwaitRest(client, config, *stores, options, deadline));
     // What was written while the digests were taken makes them incomparable.
     if (compared.ok() && before == after) return report;
   }
@@ -192,12 +245,15 @@ int Report(const VerifyReport& report, const ClusterConfig& config, Format forma
         copies.push_back({{"region", copy.region},
                           {"rows", copy.rows},
                           {"digest", fmt::format("{:016x}", copy.digest)}});
+        if (copy.node != 0) copies.back()["node"] = copy.node;
       }
       differences.push_back(
           {{"shard", difference.shard.value()}, {"table", difference.table}, {"copies", copies}});
     }
     PrintJson({{"equal", equal},
                {"regions", report.regions},
+               {"nodes", report.nodes},
+               {"nodes_down", report.nodes_down},
                {"shards", config.shards},
                {"entries", report.entries},
                {"rows", report.rows},
@@ -209,8 +265,9 @@ int Report(const VerifyReport& report, const ClusterConfig& config, Format forma
   for (const Difference& difference : report.differences) {
     Table table({"SHARD", "TABLE", "REGION", "ROWS", "DIGEST"});
     for (const auto& copy : difference.copies) {
-      table.Add({std::to_string(difference.shard.value()), difference.table, copy.region,
-                 FormatCount(copy.rows), fmt::format("{:016x}", copy.digest)});
+      table.Add({std::to_string(difference.shard.value()), difference.table,
+                 Store{copy.region, copy.node, nullptr}.Name(), FormatCount(copy.rows),
+                 fmt::format("{:016x}", copy.digest)});
     }
     table.Print();
   }
@@ -219,6 +276,9 @@ int Report(const VerifyReport& report, const ClusterConfig& config, Format forma
         "equal: {} regions hold the same {} rows, in {} tables of {} shards, after {} entries",
         report.regions, FormatCount(report.rows), report.tables, config.shards,
         FormatCount(report.entries)));
+    if (report.nodes > 0) PrintLine(fmt::format("{} nodes were compared", report.nodes));
+    for (const std::string& node : report.nodes_down)
+      Say(fmt::format("node {} is down, and was not compared", node));
     return kExitOk;
   }
   Say(fmt::format(

@@ -24,8 +24,9 @@ struct Difference {
     std::string region;
     uint64_t rows = 0;
     uint64_t digest = 0;
+    uint8_t node = 0;  // 0 if the region has no nodes.
   };
-  std::vector<Copy> copies;  // one per region
+  std::vector<Copy> copies;  // One for each region, or for each of its nodes.
 };
 struct VerifyReport {
   size_t regions = 0;    // compared: those that are not dead
@@ -34,6 +35,8 @@ struct VerifyReport {
   uint64_t tables = 0;   // compared, over all shards
   double waited_s = 0;
   std::vector<Difference> differences;
+  size_t nodes = 0;                          // The nodes that were compared.
+  std::vector<std::string> nodes_down = {};  // Those that were left out, as REGION/NODE.
 };
 
 // Waits until every stream is applied everywhere and nothing is on its way, then compares a digest

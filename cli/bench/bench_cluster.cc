@@ -15,8 +15,12 @@ constexpr std::chrono::seconds kLookEvery{1};
 constexpr int kLooksMax = 1800;
 
 Result<bool> IsSettled(const ClusterConfig& config) {
+  std::vector<std::string> addresses;
   for (const core::RegionConfig& region : config.regions) {
-    ASSIGN_OR_RETURN(const HttpAnswer page, HttpGet(region.http, "/metrics", 10 * kLookEvery));
+    for (const std::string& address : region.HttpAddresses()) addresses.push_back(address);
+  }
+  for (const std::string& address : addresses) {
+    ASSIGN_OR_RETURN(const HttpAnswer page, HttpGet(address, "/metrics", 10 * kLookEvery));
     std::istringstream lines(page.body);
     for (std::string line; std::getline(lines, line);) {
       const bool is_work = line.starts_with("homeport_region_compaction_debt_bytes") ||

@@ -65,7 +65,8 @@ Result<ClusterConfig> LoadCluster(const Globals& globals) {
 Result<std::unique_ptr<router::Client>> ConnectTo(const ClusterConfig& config,
                                                   router::ClientOptions options) {
   for (const core::RegionConfig& region : config.regions) {
-    options.gateways.push_back({region.name, region.incarnation, region.gateway});
+    options.gateways.push_back(
+        {region.name, region.incarnation, region.gateway, config.NodesSeenFrom("", region)});
   }
   options.operator_secret = config.secret;
   return router::Client::Connect(std::move(options));

@@ -41,6 +41,8 @@ void AddRegionMake(CommandLine& line, flags::App* region);
 void AddRegionKill(CommandLine& line, flags::App* region);  // and start
 void AddFailover(CommandLine& line, flags::App* region);
 void AddRejoin(CommandLine& line, flags::App* region);  // and failback
+void AddNode(CommandLine& line);
+void AddZone(CommandLine& line);
 void AddConflict(CommandLine& line);
 void AddHistory(CommandLine& line);
 void AddRecord(CommandLine& line);

@@ -26,6 +26,11 @@ bool LacksLease(const router::RegionReport& report) {
                              [](const auto& problem) { return problem.cause == "lease_lost"; });
 }
 
+bool IsUnreachable(const core::RegionConfig& region) {
+  return NobodyListens(region.gateway) &&
+         std::ranges::all_of(region.nodes, NobodyListens, &core::NodeConfig::gateway);
+}
+
 // A dead region takes all of it. Not less: replicas that are far away, or lost a packet, would
 // count as dead, and what only they have would not be brought over.
 constexpr std::chrono::seconds kRegionTimeout{2};
@@ -127,7 +132,7 @@ Result<FailoverFacts> FailoverCluster::Gather(const FailoverSides& sides) {
     auto replicas = std::async(std::launch::async, [this, region] {
       return AskItsReplicas(context_, *region, kRegionTimeout);
     });
-    const Result<RegionReport> report = NobodyListens(region->gateway)
+    const Result<RegionReport> report = IsUnreachable(*region)
                                             ? Status::Unavailable("nobody listens there")
                                             : client().ReportOf(region->name);
     ASSIGN_OR_RETURN(DeadRegion dead, replicas.get());

@@ -9,28 +9,13 @@
 
 #include "core/ids.h"
 #include "core/json.h"
+#include "daemon/failover/dead_region.h"
 #include "router/wire/views.h"
 
 namespace homeport::cli {
 
-// What a region that is to be given up still says.
-struct DeadRegion {
-  core::Incarnation incarnation;
-  std::string name;
-  bool answers = false;  // its gateway
-  bool accepts_writes = false;
-  bool needs_bootstrap = false;  // it says so itself
-  bool holds_lease = false;
-  size_t replicas = 0;
-  size_t replicas_up = 0;
-  // 2 of 3 replicas of every group serve: all that was ever acknowledged can be read from them.
-  bool recoverable = false;
-  std::map<core::StreamId, uint64_t> committed;  // as its replicas know it
-  std::map<core::StreamId, uint64_t> trimmed;
-  // Replicas hold entries of which none knows that they are committed: nobody has closed its
-  // streams since it died.
-  bool unclosed = false;
-};
+using router::DeadRegion;
+
 struct FailoverFacts {
   std::vector<DeadRegion> dead;
   std::string heir;

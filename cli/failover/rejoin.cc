@@ -69,10 +69,13 @@ struct Lives {
 // The new life answers where the old one did, but for its replicas.
 Result<Lives> PlanLives(const ClusterConfig& config, const RegionConfig& dead) {
   const auto groups = static_cast<uint16_t>(dead.replicas.size() / 3);
-  ASSIGN_OR_RETURN(const uint16_t base_port, FindFreePorts(PortsPerRegion(groups)));
+  ASSIGN_OR_RETURN(const uint16_t base_port,
+                   FindFreePorts(PortsPerRegion(groups, dead.nodes.size())));
   ASSIGN_OR_RETURN(const Incarnation number, ClaimRegionNumber(config, dead.name));
   int port = base_port;
   Lives lives{dead, NewRegion(dead.name, number, groups, &port)};
+  AddNewNodes(&lives.next, dead.nodes.size(), &port);
+  lives.next.placement = dead.placement;
   lives.former.name = NameOfLife(config, dead.name, dead.incarnation);
   lives.former.directory = dead.DirectoryName();
   std::swap(lives.former.gateway, lives.next.gateway);
@@ -82,6 +85,15 @@ Result<Lives> PlanLives(const ClusterConfig& config, const RegionConfig& dead) {
   std::swap(lives.former.http_listen, lives.next.http_listen);
   std::swap(lives.former.api_listen, lives.next.api_listen);
   std::swap(lives.former.api_url, lives.next.api_url);
+  for (size_t i = 0; i < dead.nodes.size(); ++i) {
+    core::NodeConfig& former = lives.former.nodes[i];
+    core::NodeConfig& next = lives.next.nodes[i];
+    former = std::exchange(next, former);
+    former.number = next.number;
+    former.zone = next.zone;
+  }
+  for (size_t i = 0; i < dead.replicas.size(); ++i)
+    lives.next.replicas[i].zone = dead.replicas[i].zone;
   lives.next.directory = NameOfLife(config, dead.name, number);
   return lives;
 }
@@ -157,8 +169,10 @@ struct Tail {
 };
 
 bool IsGivenOut(const RegionConfig& former) {
-  const auto answer = HttpGet(former.http, "/readyz", kReplicasTimeout);
-  return answer.ok() && answer->body.find(router::kTailIsGivenOut) != std::string::npos;
+  return std::ranges::any_of(former.HttpAddresses(), [](const std::string& address) {
+    const auto answer = HttpGet(address, "/readyz", kReplicasTimeout);
+    return answer.ok() && answer->body.find(router::kTailIsGivenOut) != std::string::npos;
+  });
 }
 
 // How much of it its heir has read.

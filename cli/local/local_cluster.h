@@ -30,6 +30,11 @@ core::Result<core::ClusterConfig> StartInBackground(const UpOptions& options);
 // Stops what holds `data` and waits until it is over. True: something ran.
 core::Result<bool> StopCluster(const std::string& data);
 
+// Kills the processes of a region, or of REGION/ZONE, and keeps them dead; or lets them start again.
+// Returns their number.
+core::Result<size_t> KillOrStart(const core::ClusterConfig& config, const std::string& target,
+                                 bool killed);
+
 // TemporaryCluster: a cluster in a temporary directory, gone with this object or this process.
 class TemporaryCluster {
  public:

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -37,8 +38,9 @@ constexpr uint64_t kSegmentBytes = 16 << 20;
 // and replica.
 size_t PortsFor(const MakeClusterOptions& options) {
   const size_t regions = options.regions.size();
-  const size_t own = regions * PortsPerRegion(options.groups) + 2;
-  const size_t doors = regions * (regions - 1) * (1 + 3 * size_t{options.groups});
+  const size_t own = regions * PortsPerRegion(options.groups, options.nodes) + 2;
+  const size_t gateways = std::max<size_t>(1, options.nodes);
+  const size_t doors = regions * (regions - 1) * (gateways + 3 * size_t{options.groups});
   return options.wan ? own + 1 + doors : own;
 }
 
@@ -98,6 +100,7 @@ Status CheckOptions(const MakeClusterOptions& options) {
     return Status::BadRequest(fmt::format("--groups {}: expected a number from 1 to {}",
                                           options.groups, core::kGroupsPerRegionMax));
   }
+  RETURN_IF_ERROR(CheckNodeCount(options.nodes));
   const size_t last_port = options.base_port + PortsFor(options) - 1;
   if (options.base_port > 0 && last_port > 65535) {
     return Status::BadRequest(
@@ -124,6 +127,9 @@ std::vector<core::PathConfig> PathsThroughWan(const ClusterConfig& config, int p
         paths.push_back({from.name, endpoint, fmt::format("tcp://127.0.0.1:{}", port++)});
       };
       add(to.gateway);
+      for (const core::NodeConfig& node : to.nodes) {
+        if (node.gateway != to.gateway) add(node.gateway);
+      }
       for (const core::ReplicaConfig& replica : to.replicas) add(replica.endpoint);
     }
   }
@@ -155,6 +161,8 @@ ClusterConfig ConfigFor(const MakeClusterOptions& options, int* next_port) {
   for (const std::string& name : options.regions) {
     const core::Incarnation number(static_cast<uint16_t>(config.regions.size() + 1));
     config.regions.push_back(NewRegion(name, number, options.groups, &port));
+    AddNewNodes(&config.regions.back(), options.nodes, &port);
+    config.regions.back().placement = options.placement;
   }
   config.messaging.handles.born_in = static_cast<uint16_t>(config.regions.size());
   if (options.irc_names) {
@@ -201,6 +209,31 @@ core::RegionConfig NewRegion(const std::string& name, core::Incarnation incarnat
   return region;
 }
 
+Status CheckNodeCount(size_t count) {
+  constexpr size_t kZoneLetters = 26;
+  if (count <= kZoneLetters) return {};
+  return Status::BadRequest(
+      fmt::format("--nodes {}: expected a number from 0 to {}", count, kZoneLetters));
+}
+
+core::NodeConfig NewNode(uint8_t number, std::string zone, int* next_port) {
+  const int port = std::exchange(*next_port, *next_port + static_cast<int>(kPortsPerNode));
+  return {number, std::move(zone), fmt::format("tcp://127.0.0.1:{}", port),
+          fmt::format("127.0.0.1:{}", port + 1), fmt::format("127.0.0.1:{}", port + 2)};
+}
+
+void AddNewNodes(core::RegionConfig* region, size_t count, int* next_port) {
+  if (count == 0) return;
+  region->nodes = {{1, "a", region->gateway, region->http, region->api}};
+  for (size_t i = 1; i < count; ++i) {
+    const std::string zone(1, static_cast<char>('a' + i));
+    region->nodes.push_back(NewNode(static_cast<uint8_t>(i + 1), zone, next_port));
+  }
+  region->store.kind = core::CoordinationKind::kEmbedded;
+  region->store.endpoints = {fmt::format("tcp://127.0.0.1:{}", (*next_port)++)};
+  region->store.http = fmt::format("127.0.0.1:{}", (*next_port)++);
+}
+
 Status FormatRegionDirectories(const ClusterConfig& config, const core::RegionConfig& region) {
   std::vector<core::DiskId> disks;
   for (size_t i = 0; i < region.replicas.size(); ++i) disks.push_back(quorum_queue::NewDiskId());
@@ -216,7 +249,9 @@ Status FormatRegionDirectories(const ClusterConfig& config, const core::RegionCo
     RETURN_IF_ERROR(quorum_queue::FormatReplica(
         fmt::format("{}/replica-{}", config.DirectoryOf(region), i + 1), identity));
   }
-  return {};
+  if (region.store.kind != core::CoordinationKind::kEmbedded) return {};
+  return coordination::FormatCoordination(coordination::CoordinationDirectory(config, region),
+                                          config.cluster);
 }
 
 Result<ClusterConfig> MakeCluster(const MakeClusterOptions& options) {

@@ -22,6 +22,8 @@ struct MakeClusterOptions {
   uint16_t base_port = 0;
   bool irc_names = false;  // [names] allows all that are nicks on IRC
   bool wan = false;        // regions see one another through a WAN box (tests/wan)
+  uint16_t nodes = 0;      // Per region, each in a zone of its own. 0: each region is one daemon.
+  core::Placement placement = core::Placement::kSpread;
 };
 
 // In a cluster's directory: what its WAN box is told. There is one if and only if this file is.
@@ -30,14 +32,21 @@ inline constexpr const char* kWanConfigName = "wan.toml";
 // Answers the configuration, written to data/cluster.toml.
 core::Result<core::ClusterConfig> MakeCluster(const MakeClusterOptions& options);
 
-// Ports that a region with so many groups of replicas needs.
-constexpr size_t PortsPerRegion(size_t groups) {
-  return 3 + 6 * groups;
+inline constexpr size_t kPortsPerNode = 3;
+// Ports that a region with so many groups of replicas needs. Its first node has the region's own
+// ports, and its regional store needs two.
+constexpr size_t PortsPerRegion(size_t groups, size_t nodes = 0) {
+  return 3 + 6 * groups + (nodes > 0 ? 2 + kPortsPerNode * (nodes - 1) : 0);
 }
 // A region of this machine, with ports from `next_port` on, which goes on to the first that is not
 // given.
 core::RegionConfig NewRegion(const std::string& name, core::Incarnation incarnation,
                              uint16_t groups, int* next_port);
+// Gives a new region `count` nodes and an embedded regional store, with ports as in NewRegion.
+void AddNewNodes(core::RegionConfig* region, size_t count, int* next_port);
+core::NodeConfig NewNode(uint8_t number, std::string zone, int* next_port);
+// Returns kBadRequest unless `count` is a valid value of --nodes.
+core::Status CheckNodeCount(size_t count);
 // Ok when a region may be called so; the message does not say where the name was given.
 core::Status CheckRegionName(const std::string& name);
 // Makes the directories of one region and its replicas below config.data.

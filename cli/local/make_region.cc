@@ -13,6 +13,7 @@
 #include "cli/local/up_state.h"
 #include "coordination/backends/blocking.h"
 #include "coordination/registry/registry.h"
+#include "core/config/nodes_config.h"
 #include "core/io/clock.h"
 #include "core/io/directories.h"
 #include "core/io/files.h"
@@ -137,6 +138,26 @@ Status MakeRegion(const ClusterConfig& config, const RegionConfig& region,
   RETURN_IF_ERROR(MakeDirectoriesOf(config, region, from));
   ASSIGN_OR_RETURN(const std::string text, core::ReadTextFile(config.file, core::kConfigBytesMax));
   return WriteConfig(config, text + TablesOf(config, {region}));
+}
+
+Status WriteNodes(const ClusterConfig& config, const RegionConfig& region,
+                  const std::vector<core::NodeConfig>& nodes) {
+  constexpr std::string_view kNode = "\n[[region.node]]";
+  ASSIGN_OR_RETURN(std::string text, core::ReadTextFile(config.file, core::kConfigBytesMax));
+  const auto index = static_cast<size_t>(config.FindRegion(region.name) - config.regions.data());
+  const auto [begin, end] = PlaceOfRegion(text, index);
+  std::string tables = begin != std::string::npos ? text.substr(begin, end - begin) : "";
+  const size_t first = tables.find(kNode);
+  if (first == std::string::npos) {
+    return Status::BadRequest(
+        fmt::format("{} does not list the nodes of {} as [[region.node]] tables; edit it by hand",
+                    config.file, region.name));
+  }
+  for (size_t at = first; at != std::string::npos; at = tables.find(kNode, at)) {
+    tables.erase(at, tables.find("\n[", at + 1) - at);
+  }
+  tables.insert(first, core::FormatNodes(nodes));
+  return WriteConfig(config, text.replace(begin, end - begin, tables));
 }
 
 Status ReplaceRegion(const ClusterConfig& config, const RegionConfig& dead,

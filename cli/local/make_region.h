@@ -37,6 +37,10 @@ core::Status ReplaceRegion(const core::ClusterConfig& config, const core::Region
                            const core::RegionConfig& renamed, const core::RegionConfig& region,
                            const std::string& from);
 
+// Replaces the [[region.node]] tables of `region` in the configuration file, and keeps the rest.
+core::Status WriteNodes(const core::ClusterConfig& config, const core::RegionConfig& region,
+                        const std::vector<core::NodeConfig>& nodes);
+
 // Returns kBadRequest unless a new region may be created in `dir`. It may be missing, or hold empty
 // directories such as mount points.
 core::Status CheckUnused(const std::string& dir);

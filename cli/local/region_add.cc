@@ -31,6 +31,7 @@ struct Options {
   std::string region;
   std::string from;
   uint16_t groups = 1;
+  uint16_t nodes = 0;
   uint16_t base_port = 0;
   int wait_s = 24 * 3600;
 };
@@ -47,6 +48,7 @@ Status CheckCluster(const ClusterConfig& config, const Options& options) {
     return Status::BadRequest(fmt::format("--groups {}: expected a number from 1 to {}",
                                           options.groups, core::kGroupsPerRegionMax));
   }
+  RETURN_IF_ERROR(CheckNodeCount(options.nodes));
   if (config.coordination.kind == core::CoordinationKind::kNone) {
     return Status::Refused(fmt::format(
         "the cluster has no coordination store, which gives a new region its number: add "
@@ -121,11 +123,12 @@ Result<RegionConfig> AddOrFind(const Connection& connection, const Options& opti
   ASSIGN_OR_RETURN(*from, ChooseSource(connection, options));
   uint16_t base_port = options.base_port;
   if (base_port == 0) {
-    ASSIGN_OR_RETURN(base_port, FindFreePorts(PortsPerRegion(options.groups)));
+    ASSIGN_OR_RETURN(base_port, FindFreePorts(PortsPerRegion(options.groups, options.nodes)));
   }
   ASSIGN_OR_RETURN(const Incarnation number, ClaimRegionNumber(config, options.region));
   int port = base_port;
-  const RegionConfig region = NewRegion(options.region, number, options.groups, &port);
+  RegionConfig region = NewRegion(options.region, number, options.groups, &port);
+  AddNewNodes(&region, options.nodes, &port);
   // The record comes first: once the configuration has the region, the daemons restart.
   journal->emplace(connection.client.get(), "add", fmt::format("{} --from {}", region.name, *from),
                    region.incarnation);
@@ -231,9 +234,11 @@ void AddRegionAdd(CommandLine& line, flags::App* region) {
       ->type_name("REGION");
   add->add_option("--groups", options->groups, "The number of replica groups (three replicas each)")
       ->capture_default_str();
+  add->add_option("--nodes", options->nodes,
+                  "The number of nodes, each in its own zone (default: one daemon)");
   add->add_option("--base-port", options->base_port,
                   "The first port to use; 0 picks free ports. The region needs 9 ports,\n"
-                  "and 6 more for each additional replica group");
+                  "6 more for each additional replica group, and 3 more for each node");
   add->add_option("--wait", options->wait_s, "Seconds to wait until the region serves")
       ->capture_default_str();
 }

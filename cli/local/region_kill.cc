@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "cli/common/verbs.h"
+#include "cli/local/local_cluster.h"
 #include "cli/local/up_state.h"
 
 namespace homeport::cli {
@@ -15,8 +16,9 @@ namespace {
 constexpr std::chrono::seconds kWithin{10};
 constexpr std::chrono::milliseconds kLookEvery{20};
 
-Result<std::vector<UpProcess>> ProcessesOf(const ClusterConfig& config, const std::string& region) {
-  RETURN_IF_ERROR(CheckRegion(config, region));
+// `target` is a region, or REGION/ZONE.
+Result<std::vector<UpProcess>> ProcessesOf(const ClusterConfig& config, const std::string& target) {
+  RETURN_IF_ERROR(CheckRegion(config, target.substr(0, target.find('/'))));
   if (!IsUp(config.data)) {
     return Status::BadRequest(fmt::format(
         "no cluster is up in {} on this machine: `homeport up` starts one", config.data));
@@ -25,7 +27,9 @@ Result<std::vector<UpProcess>> ProcessesOf(const ClusterConfig& config, const st
   std::vector<UpProcess> processes;
   if (!state) return processes;
   for (const UpProcess& process : state->processes) {
-    if (process.region == region) processes.push_back(process);
+    if (process.region == target || process.region + '/' + process.zone == target) {
+      processes.push_back(process);
+    }
   }
   return processes;
 }
@@ -65,14 +69,8 @@ int SetRegion(const Globals& globals, const std::string& region, bool killed) {
   const char* const verb = killed ? "region kill" : "region start";
   const auto config = LoadCluster(globals);
   if (!config.ok()) return PrintError(verb, config.status());
-  if (const auto known = ProcessesOf(*config, region); !known.ok()) {
-    return PrintError(verb, known.status());
-  }
-  if (Status bad = CheckSecret(*config); !bad.ok()) return PrintError(verb, bad);
-  if (const Status set = SetKilled(config->data, region, killed); !set.ok()) {
-    return PrintError(verb, set);
-  }
-  const auto processes = Await(*config, region, killed);
+  if (Status bad = CheckRegion(*config, region); !bad.ok()) return PrintError(verb, bad);
+  const auto processes = KillOrStart(*config, region, killed);
   if (!processes.ok()) return PrintError(verb, processes.status());
   if (globals.format == Format::kJson) {
     PrintJson({{"region", region}, {"killed", killed}, {"processes", *processes}});
@@ -90,6 +88,13 @@ int SetRegion(const Globals& globals, const std::string& region, bool killed) {
 }
 
 }  // namespace
+
+Result<size_t> KillOrStart(const ClusterConfig& config, const std::string& target, bool killed) {
+  RETURN_IF_ERROR(ProcessesOf(config, target).status());
+  RETURN_IF_ERROR(CheckSecret(config));
+  RETURN_IF_ERROR(SetKilled(config.data, target, killed));
+  return Await(config, target, killed);
+}
 
 void AddRegionKill(CommandLine& line, flags::App* noun) {
   const auto region = std::make_shared<std::string>();

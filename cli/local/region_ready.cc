@@ -35,9 +35,14 @@ Status CheckSource(router::Client& client, const std::string& region) {
 Status AwaitRegionReady(const core::RegionConfig& region, int wait_s) {
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(wait_s);
   std::string told;
-  while (true) {
-    const auto answer = HttpGet(region.http, "/readyz", kProbeTimeout);
-    if (answer.ok() && answer->code == 200) return {};
+  size_t ready = 0;
+  for (const std::vector<std::string> addresses = region.HttpAddresses();
+       ready < addresses.size();) {
+    const auto answer = HttpGet(addresses[ready], "/readyz", kProbeTimeout);
+    if (answer.ok() && answer->code == 200) {
+      ++ready;
+      continue;
+    }
     std::string text = answer.ok() ? answer->body : "its daemon is being started";
     while (text.ends_with('\n')) text.pop_back();
     if (text != told) Say(fmt::format("{}: {}", region.name, text));
@@ -47,6 +52,7 @@ Status AwaitRegionReady(const core::RegionConfig& region, int wait_s) {
     }
     std::this_thread::sleep_for(kLookEvery);
   }
+  return {};
 }
 
 }  // namespace homeport::cli

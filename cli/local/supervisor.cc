@@ -20,6 +20,7 @@
 #include "core/io/log.h"
 #include "core/os/http.h"
 #include "daemon/bootstrap/bootstrap.h"
+#include "daemon/node/node_host.h"
 #include "daemon/region/region_directory.h"
 
 namespace homeport::cli {
@@ -119,6 +120,7 @@ std::string NameOf(const UpProcess& process) {
   if (process.role == "all") return "region " + process.region;
   if (process.role == "wan") return "WAN box";
   if (process.region.empty()) return process.role;
+  if (process.node != 0) return fmt::format("node {} {}", process.region, process.node);
   if (process.replica == 0) return fmt::format("{} {}", process.role, process.region);
   return fmt::format("{} {} {}", process.role, process.region, process.replica);
 }
@@ -148,7 +150,7 @@ std::string ProgramPath(const std::string& program) {
 bool Supervisor::IsWaitedFor(const Child& child) const {
   if (child.state.role == "coordinator") return false;
   return std::none_of(children_.begin(), children_.end(), [&](const Child& other) {
-    return other.over && other.state.region == child.state.region;
+    return other.over && other.state.node == 0 && other.state.region == child.state.region;
   });
 }
 
@@ -169,7 +171,7 @@ Status Supervisor::Plan() {
   RETURN_IF_ERROR(core::MakeDirectories(logs));
   const core::CoordinationConfig& coordination = options_.config.coordination;
   if (coordination.kind == core::CoordinationKind::kEmbedded) {
-    AddChild("coordinator", "", 0, {coordination.http});
+    AddChild({"coordinator", ""}, {coordination.http});
   }
   const std::string wan = options_.config.data + '/' + kWanConfigName;
   if (core::Exists(wan)) {
@@ -187,6 +189,10 @@ Status Supervisor::Plan() {
 void Supervisor::PlanRegion(const core::RegionConfig& region) {
   // One that begins with a snapshot may take hours.
   const bool is_waited_for = !router::IsBootstrapping(options_.config.DirectoryOf(region));
+  const bool has_nodes = !region.nodes.empty();
+  if (region.store.kind == core::CoordinationKind::kEmbedded) {
+    AddChild({"coordinator", region.name}, {region.store.http});
+  }
   std::vector<std::string> all;
   if (is_waited_for) all.push_back(region.http);
   const std::vector<std::string> own = all;
@@ -194,28 +200,46 @@ void Supervisor::PlanRegion(const core::RegionConfig& region) {
     std::vector<std::string> ready;
     if (is_waited_for) ready = ReadyAt(options_.config, region, i);
     all.insert(all.end(), ready.begin(), ready.end());
-    if (options_.processes) AddChild("replica", region.name, region.NumberOfReplica(i), ready);
+    if (!options_.processes && !has_nodes) continue;
+    AddChild({"replica", region.name, region.NumberOfReplica(i), 0, 0, 0, region.replicas[i].zone},
+             ready);
   }
-  if (options_.processes) {
-    AddChild("region", region.name, 0, own);
+  if (has_nodes) {
+    for (const core::NodeConfig& node : region.nodes) {
+      PlanNode(region, node);
+      if (!is_waited_for) children_.back().http.clear();
+    }
+  } else if (options_.processes) {
+    AddChild({"region", region.name}, own);
   } else {
-    AddChild("all", region.name, 0, all);
+    AddChild({"all", region.name}, all);
   }
 }
 
-void Supervisor::AddChild(const std::string& role, const std::string& region, uint8_t replica,
-                          std::vector<std::string> http) {
+void Supervisor::PlanNode(const core::RegionConfig& region, const core::NodeConfig& node) {
+  AddChild({"node", region.name, 0, 0, 0, node.number, node.zone}, {node.http});
+}
+
+bool Supervisor::RunsRegion(const Child& child) {
+  return child.state.role == "region" || child.state.role == "all" || child.state.role == "node";
+}
+
+void Supervisor::AddChild(UpProcess process, std::vector<std::string> http) {
   Child child;
-  child.state = {role, region, replica, 0, 0};
+  child.state = std::move(process);
+  const std::string& role = child.state.role;
+  const std::string& region = child.state.region;
   child.command = {ProgramPath("homeportd"), "--config", options_.config.file, "--role", role};
   child.log = fmt::format("{}/logs/{}", options_.config.data, role);
   if (!region.empty()) {
     child.command.insert(child.command.end(), {"--region", region});
     child.log += '-' + region;
   }
-  if (replica > 0) {
-    child.command.insert(child.command.end(), {"--replica", std::to_string(replica)});
-    child.log += fmt::format("-{}", replica);
+  for (const auto& [flag, number] :
+       {std::pair("--replica", child.state.replica), std::pair("--node", child.state.node)}) {
+    if (number == 0) continue;
+    child.command.insert(child.command.end(), {flag, std::to_string(number)});
+    child.log += fmt::format("-{}", number);
   }
   child.log += ".log";
   child.command.insert(child.command.end(), {"--log-file", child.log});
@@ -310,8 +334,13 @@ void Supervisor::OnDeath(Child& child, int wait_status) {
   const auto now = Clock::now();
   const pid_t pid = std::exchange(child.state.pid, 0);
   if (stopping_) return;
-  const bool is_region = child.state.role == "region" || child.state.role == "all";
-  if (is_region && WIFEXITED(wait_status) &&
+  if (child.state.node != 0 && WIFEXITED(wait_status) &&
+      WEXITSTATUS(wait_status) == core::ExitCode(core::Code::kRefused)) {
+    child.over = true;
+    core::LogWarn("node_is_removed", {{"process", NameOf(child.state)}, {"log", child.log}});
+    return;
+  }
+  if (RunsRegion(child) && WIFEXITED(wait_status) &&
       WEXITSTATUS(wait_status) == core::ExitCode(core::Code::kFenced)) {
     child.over = true;
     core::LogWarn("region_is_over", {{"process", NameOf(child.state)},
@@ -337,7 +366,9 @@ void Supervisor::RestartDue() {
   bool any = false;
   for (Child& child : children_) {
     if (child.state.pid != 0 || child.over || Clock::now() < child.restart_at) continue;
-    if (KilledRegions(options_.config.data).contains(child.state.region)) {
+    const std::set<std::string> killed = KilledRegions(options_.config.data);
+    if (killed.contains(child.state.region) ||
+        killed.contains(child.state.region + '/' + child.state.zone)) {
       child.restart_at = Clock::now() + kKilledEvery;
       continue;
     }
@@ -368,7 +399,8 @@ Status Supervisor::LookWhetherReady() {
           if (answer->body.starts_with(core::kNoWritesPrefix)) {
             return Clock::now() - begun_ > kAcceptNoWritesAfter;
           }
-          return answer->code == 200 || answer->body.starts_with(core::kRecoveringWord);
+          return answer->code == 200 || answer->body.starts_with(core::kRecoveringWord) ||
+                 answer->body.starts_with(router::kOutOfService);
         });
     if (!child.ready && Clock::now() - begun_ > options_.ready_timeout) {
       const auto answer = HttpGet(child.http[0], "/readyz", kProbeTimeout);
@@ -389,8 +421,7 @@ Status Supervisor::LookWhetherReady() {
 void Supervisor::StopAll() {
   stopping_ = true;
   // Regions first: with all the others still there they end what they have begun.
-  StopThose(
-      [](const Child& child) { return child.state.role == "region" || child.state.role == "all"; });
+  StopThose(RunsRegion);
   StopThose([](const Child&) { return true; });
 }
 

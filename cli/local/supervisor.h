@@ -60,8 +60,10 @@ class Supervisor {
   Supervisor(SupervisorOptions options, std::unique_ptr<core::DirectoryLock> lock);
   core::Status Plan();
   void PlanRegion(const core::RegionConfig& region);
-  void AddChild(const std::string& role, const std::string& region, uint8_t replica,
-                std::vector<std::string> http);
+  void PlanNode(const core::RegionConfig& region, const core::NodeConfig& node);
+  void AddChild(UpProcess process, std::vector<std::string> http);
+  // Returns whether the process is a region's daemon or one of its nodes.
+  static bool RunsRegion(const Child& child);
   core::Status Supervise();
   // Returns whether the signal asks the supervisor to stop. Others reopen the log files.
   bool TakeSignal(int signal);
@@ -75,6 +77,7 @@ class Supervisor {
   // another name: then its place is a new one's.
   void Grow();
   void TakeNewRegions();
+  void TakeNewNodes(const core::ClusterConfig& next);
   void EndRenamed(const core::ClusterConfig& next);
   void RenewNext();
   void StopAll();
@@ -94,7 +97,7 @@ class Supervisor {
 
   std::string config_text_;          // as it was read last
   Clock::time_point grown_at_{};     // daemons started since know all regions
-  std::deque<std::string> renew_;    // regions whose daemons may not
+  std::deque<std::string> renew_;    // The log files of the daemons and nodes that may not.
   Clock::time_point renew_asked_{};  // the first of them was told to end; 0: not yet
 };
 

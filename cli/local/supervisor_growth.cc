@@ -8,6 +8,7 @@
 #include "cli/common/http_get.h"
 #include "cli/local/supervisor.h"
 #include "core/io/log.h"
+#include "daemon/node/node_host.h"
 
 namespace homeport::cli {
 namespace {
@@ -35,27 +36,53 @@ void Supervisor::TakeNewRegions() {
     return;
   }
   std::vector<core::RegionConfig> added;
-  std::deque<std::string> known;
   for (const core::RegionConfig& region : config->regions) {
     const core::RegionConfig* before = options_.config.FindRegion(region.incarnation);
-    if (before == nullptr || before->name != region.name) {
-      added.push_back(region);
-    } else {
-      known.push_back(region.name);
-    }
+    if (before == nullptr || before->name != region.name) added.push_back(region);
   }
+  TakeNewNodes(*config);
   if (added.empty()) return;
   EndRenamed(*config);
   options_.config = std::move(config).value();
   const size_t before = children_.size();
+  renew_.clear();
+  for (const Child& child : children_) {
+    if (RunsRegion(child)) renew_.push_back(child.log);
+  }
   for (const core::RegionConfig& region : added) {
     core::LogInfo("region_added", {{"region", region.name}});
     PlanRegion(region);
   }
   for (size_t i = before; i < children_.size(); ++i) Start(children_[i]);
   grown_at_ = Clock::now();
-  renew_ = std::move(known);
   renew_asked_ = {};
+  Save();
+}
+
+// A region that had no nodes is converted only by a new `homeport up`.
+void Supervisor::TakeNewNodes(const core::ClusterConfig& next) {
+  for (core::RegionConfig& region : options_.config.regions) {
+    const core::RegionConfig* after = next.FindRegion(region.incarnation);
+    if (after == nullptr || after->name != region.name || region.nodes.empty() ||
+        after->nodes.empty()) {
+      continue;
+    }
+    const auto is_gone = [&](const Child& child) {
+      return child.state.node != 0 && child.state.region == region.name &&
+             (after->FindNode(child.state.node) == nullptr || child.over);
+    };
+    StopThose(is_gone);
+    std::erase_if(children_, is_gone);
+    region.nodes = after->nodes;
+    for (const core::NodeConfig& node : region.nodes) {
+      const bool is_planned = std::ranges::any_of(children_, [&](const Child& child) {
+        return child.state.region == region.name && child.state.node == node.number;
+      });
+      if (is_planned) continue;
+      PlanNode(region, node);
+      Start(children_.back());
+    }
+  }
   Save();
 }
 
@@ -73,10 +100,7 @@ void Supervisor::EndRenamed(const core::ClusterConfig& next) {
 
 void Supervisor::RenewNext() {
   if (renew_.empty()) return;
-  const auto daemon = std::find_if(children_.begin(), children_.end(), [&](const Child& child) {
-    return child.state.region == renew_.front() &&
-           (child.state.role == "region" || child.state.role == "all");
-  });
+  const auto daemon = std::ranges::find(children_, renew_.front(), &Child::log);
   const auto done = [&] {
     renew_.pop_front();
     renew_asked_ = {};
@@ -88,7 +112,8 @@ void Supervisor::RenewNext() {
     const bool is_ready =
         std::all_of(daemon->http.begin(), daemon->http.end(), [](const std::string& address) {
           const auto answer = HttpGet(address, "/readyz", kProbeTimeout);
-          return answer.ok() && answer->code == 200;
+          return answer.ok() &&
+                 (answer->code == 200 || answer->body.starts_with(router::kOutOfService));
         });
     if (is_ready || now - daemon->started > kReadyWithin) done();
   } else if (daemon->state.pid == 0) {
@@ -98,7 +123,7 @@ void Supervisor::RenewNext() {
     Start(*daemon);
     Save();
   } else if (!was_asked) {
-    core::LogInfo("region_renewed", {{"region", renew_.front()}});
+    core::LogInfo("region_renewed", {{"region", daemon->state.region}});
     ::kill(daemon->state.pid, SIGTERM);
     renew_asked_ = now;
   } else if (now - renew_asked_ > kEndsWithin) {

@@ -16,6 +16,8 @@ struct Options {
   std::string regions = "sh,hk,ca";
   uint16_t shards = 8;
   uint16_t groups = 1;
+  uint16_t nodes = 0;
+  std::string placement = "spread";
   uint16_t base_port = 0;
   bool wan = false;
   bool irc_names = false;
@@ -34,6 +36,8 @@ Result<MakeClusterOptions> MakeOptions(const Globals& globals, const Options& op
   make.regions = SplitCommas(options.regions);
   make.shards = options.shards;
   make.groups = options.groups;
+  make.nodes = options.nodes;
+  if (options.placement == "together") make.placement = core::Placement::kTogether;
   make.base_port = options.base_port;
   make.wan = options.wan;
   make.irc_names = options.irc_names;
@@ -54,10 +58,19 @@ void AddMakeOptions(flags::App* command, const std::shared_ptr<Options>& options
       ->add_option("--groups", options->groups,
                    "A new cluster's number of replica groups per region")
       ->capture_default_str();
+  command->add_option("--nodes", options->nodes,
+                      "A new cluster's number of nodes per region, each in its own zone.\n"
+                      "Without it, each region is one daemon");
+  command
+      ->add_option("--placement", options->placement,
+                   "Whether a new cluster's primaries are `spread` over the nodes or\n"
+                   "kept `together` on one")
+      ->check(flags::IsMember({"spread", "together"}))
+      ->capture_default_str();
   command->add_option("--base-port", options->base_port,
                       "A new cluster's first port; 0 picks free ports. It needs 9 ports per\n"
-                      "region, 6 more for each additional replica group, and 2 for the\n"
-                      "coordinator");
+                      "region, 6 more for each additional replica group, 3 more for each\n"
+                      "node, and 2 for the coordinator");
   command->add_flag("--irc-names", options->irc_names,
                     "Allow any IRC nick as a handle in a new cluster");
   command->add_flag("--wan", options->wan,
@@ -83,8 +96,12 @@ void PrintCluster(const Globals& globals, const ClusterConfig& config, std::stri
   }
   Table table({"REGION", "GATEWAY", "API", "METRICS"});
   for (const core::RegionConfig& region : config.regions) {
-    table.Add({region.name, region.gateway, region.api.empty() ? "-" : "http://" + region.api,
-               "http://" + region.http + "/metrics"});
+    const auto add = [&](const std::string& name, const auto& where) {
+      table.Add({name, where.gateway, where.api.empty() ? "-" : "http://" + where.api,
+                 "http://" + where.http + "/metrics"});
+    };
+    if (region.nodes.empty()) add(region.name, region);
+    for (const core::NodeConfig& node : region.nodes) add(region.name + '/' + node.zone, node);
   }
   table.Print();
 }

@@ -32,6 +32,8 @@ UpState FromJson(const Json& json) {
     if (!process.at("replica").is_null()) read.replica = process.at("replica").get<uint8_t>();
     read.pid = process.at("pid").get<pid_t>();
     read.restarts = process.at("restarts").get<uint64_t>();
+    read.node = process.value("node", uint8_t{0});
+    read.zone = process.value("zone", "");
   }
   return state;
 }
@@ -46,6 +48,8 @@ Json ToJson(const std::vector<UpProcess>& processes) {
                     {"replica", process.replica == 0 ? Json(nullptr) : Json(process.replica)},
                     {"pid", process.pid},
                     {"restarts", process.restarts}});
+    if (process.node != 0) list.back()["node"] = process.node;
+    if (!process.zone.empty()) list.back()["zone"] = process.zone;
   }
   return list;
 }

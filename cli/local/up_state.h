@@ -22,6 +22,8 @@ struct UpProcess {
   uint8_t replica = 0;  // counted from 1; 0: not a replica
   pid_t pid = 0;        // 0: dead, about to be started again
   uint64_t restarts = 0;
+  uint8_t node = 0;       // The number of a process with the role "node".
+  std::string zone = {};  // Of a node or a replica.
 };
 struct UpState {
   pid_t supervisor = 0;
@@ -37,7 +39,8 @@ void RemoveUpState(const std::string& data);
 // True while a supervisor holds the directory.
 bool IsUp(const std::string& data);
 
-// Regions that are to stay dead while the cluster is up: DIR/killed, a name in each line.
+// Regions that are to stay dead while the cluster is up: DIR/killed, a name in each line. A zone
+// is listed as REGION/ZONE.
 std::set<std::string> KilledRegions(const std::string& data);
 core::Status SetKilled(const std::string& data, const std::string& region, bool killed);
 

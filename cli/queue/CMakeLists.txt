@@ -1,1 +1,1 @@
-homeport_folder(COLD USES quorum_queue/server quorum_queue/client cli/common)
+homeport_folder(COLD USES quorum_queue/server daemon/failover cli/common)

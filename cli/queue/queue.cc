@@ -4,20 +4,9 @@
 
 #include <charconv>
 
-#include "core/io/clock.h"
-
 namespace homeport::cli {
 
-using quorum_queue::QueueClient;
-using quorum_queue::ReplicaAnswer;
 using quorum_queue::ReplicaSlot;
-
-namespace {
-
-// A message to a replica that is still being connected to is lost.
-constexpr core::Duration kAskAgainAfter = std::chrono::milliseconds(250);
-
-}  // namespace
 
 Result<NamedStream> ParseStream(const ClusterConfig& config, std::string_view name) {
   const size_t slash = name.find('/');
@@ -43,15 +32,6 @@ Result<NamedStream> ParseStream(const ClusterConfig& config, std::string_view na
   return stream;
 }
 
-std::vector<QueueClient::Endpoint> ReplicasOf(const core::RegionConfig& region) {
-  std::vector<QueueClient::Endpoint> endpoints;
-  for (size_t i = 0; i < region.replicas.size(); ++i) {
-    endpoints.push_back({ReplicaSlot{region.replicas[i].group, static_cast<uint8_t>(i % 3)},
-                         region.replicas[i].endpoint});
-  }
-  return endpoints;
-}
-
 size_t ReplicaNumber(ReplicaSlot slot) {
   return size_t{quorum_queue::NumberOf(quorum_queue::GroupId(slot.group), slot.slot)} + 1;
 }
@@ -61,37 +41,6 @@ core::Duration TimeoutOf(const Globals& globals, std::chrono::seconds otherwise)
   return std::chrono::duration_cast<core::Duration>(
       std::chrono::duration<double>(globals.timeout_s));
 }
-
-template <class Answer>
-Result<std::map<ReplicaSlot, Answer>> AskReplicas(
-    core::Context& context, const std::vector<QueueClient::Endpoint>& replicas,
-    const quorum_queue::ReplicaRequest& request, core::Duration within) {
-  ASSIGN_OR_RETURN(const auto client,
-                   QueueClient::Connect(context, replicas, core::WhenDown::kQueue));
-  core::Poller poller;
-  client->AddTo(&poller);
-  std::map<ReplicaSlot, Answer> answers;
-  const core::Instant end = core::SteadyNow() + within;
-  core::Instant ask_at{};
-  while (answers.size() < replicas.size() && core::SteadyNow() < end) {
-    if (core::SteadyNow() >= ask_at) {
-      ask_at = core::SteadyNow() + kAskAgainAfter;
-      for (const auto& replica : replicas) {
-        if (!answers.contains(replica.slot)) client->Send(replica.slot, request);
-      }
-    }
-    ReplicaSlot from;
-    ReplicaAnswer answer;
-    while (client->Receive(&from, &answer)) {
-      if (auto* wanted = std::get_if<Answer>(&answer)) answers[from] = std::move(*wanted);
-    }
-    if (answers.size() < replicas.size()) poller.Wait(20000);
-  }
-  return answers;
-}
-template Result<std::map<ReplicaSlot, quorum_queue::StatusAnswer>>
-AskReplicas<quorum_queue::StatusAnswer>(core::Context&, const std::vector<QueueClient::Endpoint>&,
-                                        const quorum_queue::ReplicaRequest&, core::Duration);
 
 void AddQueue(CommandLine& line) {
   flags::App* noun = line.AddNoun("queue", "Inspect the queue and manage its replica groups");

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cli/common/verbs.h"
+#include "daemon/failover/ask_replicas.h"
 #include "quorum_queue/client/queue_endpoint.h"
 
 namespace homeport::cli {
@@ -23,20 +24,14 @@ struct NamedStream {
 // kBadRequest says what is wrong with it.
 Result<NamedStream> ParseStream(const ClusterConfig& config, std::string_view name);
 
-// The replicas of a region, in the order of the configuration. A slot's group is the group's id.
-std::vector<quorum_queue::QueueClient::Endpoint> ReplicasOf(const core::RegionConfig& region);
+using router::AskReplicas;
+using router::ReplicasOf;
+
 // "1", "2", "3" of group 1: as replicas are numbered in directories, logs and options.
 size_t ReplicaNumber(quorum_queue::ReplicaSlot slot);
 
 // --timeout, or so many seconds.
 core::Duration TimeoutOf(const Globals& globals, std::chrono::seconds otherwise);
-
-// Asks all of them the same, again every now and then, until each has answered with an `Answer` or
-// the time is up. By slot; one that did not answer is missing.
-template <class Answer>
-Result<std::map<quorum_queue::ReplicaSlot, Answer>> AskReplicas(
-    core::Context& context, const std::vector<quorum_queue::QueueClient::Endpoint>& replicas,
-    const quorum_queue::ReplicaRequest& request, core::Duration within);
 
 // ---- the verbs
 void AddQueueStatus(CommandLine& line, flags::App* noun);

@@ -5,6 +5,7 @@
 
 #include "cli/queue/queue.h"
 #include "cli/queue/queue_report.h"
+#include "replicator/relay_streams/relay_record.h"
 
 namespace homeport::cli {
 namespace {
@@ -39,7 +40,8 @@ Result<std::vector<RegionQueue>> Look(const Globals& globals, const Options& opt
     router::ClientOptions client;
     client.timeout = TimeoutOf(globals, kTimeout);
     client.region = region.name;
-    client.gateways = {{region.name, region.incarnation, region.gateway}};
+    client.gateways = {
+        {region.name, region.incarnation, region.gateway, config.NodesSeenFrom("", region)}};
     const auto connected = router::Client::Connect(std::move(client));
     if (!connected.ok()) continue;
     auto known = (*connected)->QueueGroupsOf(region.name);
@@ -49,7 +51,8 @@ Result<std::vector<RegionQueue>> Look(const Globals& globals, const Options& opt
 }
 
 std::string StreamName(const core::RegionConfig& region, core::StreamId stream) {
-  return fmt::format("{}/{}", region.name, stream.shard().value());
+  return fmt::format("{}/{}{}", region.name, replicator::ShardOfStream(stream).value(),
+                     replicator::IsRelayStream(stream) ? "-relay" : "");
 }
 
 Json ToJson(const core::RegionConfig& region, const ReplicaReport& replica) {

@@ -6,6 +6,7 @@
 #include "cli/common/verbs.h"
 #include "core/format.h"
 #include "quorum_queue/server/log_verify.h"
+#include "replicator/relay_streams/relay_record.h"
 
 namespace homeport::cli {
 namespace {
@@ -17,7 +18,8 @@ using quorum_queue::VerifiedStream;
 
 std::string StreamName(const quorum_queue::Identity& identity, core::StreamId stream) {
   if (stream.incarnation() == identity.incarnation) {
-    return fmt::format("{}/{}", identity.region, stream.shard());
+    return fmt::format("{}/{}{}", identity.region, replicator::ShardOfStream(stream),
+                       replicator::IsRelayStream(stream) ? "-relay" : "");
   }
   return fmt::format("{}", stream);
 }

@@ -10,16 +10,18 @@ namespace homeport::coordination {
 
 core::Result<std::unique_ptr<CoordinationClient>> OpenCoordination(
     core::Context& context, const core::ClusterConfig& config) {
-  switch (config.coordination.kind) {
-    case core::CoordinationKind::kEmbedded:
-      return OpenEmbedded(context, config.cluster, config.coordination.endpoints[0]);
-    case core::CoordinationKind::kEtcd:
-      return OpenEtcd(config.cluster, config.coordination.endpoints);
-    case core::CoordinationKind::kNone:
-      break;
+  if (config.coordination.kind != core::CoordinationKind::kNone) {
+    return OpenStore(context, config.cluster, config.coordination);
   }
   return core::Status::BadRequest(
       fmt::format("{} has no [coordination]: this cluster has no coordination store", config.file));
+}
+
+core::Result<std::unique_ptr<CoordinationClient>> OpenStore(core::Context& context,
+                                                            const std::string& cluster,
+                                                            const core::CoordinationConfig& store) {
+  if (store.kind == core::CoordinationKind::kEtcd) return OpenEtcd(cluster, store.endpoints);
+  return OpenEmbedded(context, cluster, store.endpoints.at(0));
 }
 
 Token NewToken() {

@@ -22,6 +22,12 @@ class LeaseKeeper {
   std::optional<Request> Next(core::Instant now);
   void OnAnswer(core::Instant now, const Answer& answer);
   std::optional<core::Instant> NextDeadline() const;
+  // Keeps another process's lease alive instead of its own. It holds from the first renewal on.
+  // REQUIRES: nothing is asked.
+  void Adopt(LeaseId lease) {
+    lease_ = lease;
+    holds_until_ = ask_at_ = {};
+  }
 
   // 0: none. Another one than before: what was written with the old one is gone.
   LeaseId lease() const { return lease_; }

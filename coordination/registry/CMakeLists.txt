@@ -1,1 +1,1 @@
-homeport_folder(USES core/messaging/failover coordination/protocol)
+homeport_folder(PLANTED USES core/messaging/failover coordination/protocol)

@@ -4,6 +4,7 @@
 
 #include "coordination/registry/takeover_registry.h"
 #include "core/check.h"
+#include "core/planted.h"
 
 namespace homeport::coordination {
 
@@ -18,13 +19,20 @@ constexpr uint64_t kTokensPerWrite = 1000;
 // no more.
 class WriteLeaseRow : public RegisterIncarnation {
  public:
-  WriteLeaseRow(const IncarnationRecord& record, LeaseId lease, Token token)
-      : RegisterIncarnation(record, {LeaseKey(record.number)}, token), lease_(lease) {}
+  WriteLeaseRow(const IncarnationRecord& record, LeaseId lease, bool is_shared, Token token)
+      : RegisterIncarnation(record, {LeaseKey(record.number)}, token),
+        lease_(lease),
+        is_shared_(is_shared) {}
+  // Returns the lease that the row has. REQUIRES: the change has ended well.
+  LeaseId lease_of_row() const { return found_ != LeaseId(0) ? found_ : lease_; }
 
  private:
   Decision Decide(const Rows& rows) override {
     Decision registered = RegisterIncarnation::Decide(rows);
     if (std::holds_alternative<core::Status>(registered)) return registered;
+    const auto held = rows.find(LeaseKey(record().number));
+    found_ = is_shared_ && held != rows.end() ? held->second.lease : LeaseId(0);
+    if (found_ != LeaseId(0)) return std::monostate();
     std::vector<Term> terms;
     if (auto* is_new = std::get_if<std::vector<Term>>(&registered)) {
       terms = std::move(*is_new);
@@ -54,6 +62,8 @@ class WriteLeaseRow : public RegisterIncarnation {
         "failover abort`");
   }
   const LeaseId lease_;
+  const bool is_shared_;
+  LeaseId found_;
 };
 
 }  // namespace
@@ -68,7 +78,8 @@ std::optional<Request> RegionLease::Next(Instant now) {
   if (!write_ || writing_with_ != keeper_.lease()) {
     if (now < write_at_) return std::nullopt;
     writing_with_ = keeper_.lease();
-    write_ = std::make_unique<WriteLeaseRow>(record_, writing_with_, token_);
+    write_ = std::make_unique<WriteLeaseRow>(
+        record_, writing_with_, is_shared_ && !HOMEPORT_PLANTED("lease-per-node"), token_);
     token_ = std::max(token_ + kTokensPerWrite, Token(1));
   }
   auto request = write_->Next(now);
@@ -83,7 +94,8 @@ void RegionLease::OnAnswer(Instant now, const Answer& answer) {
   write_->OnAnswer(now, answer);
   if (!write_->result()) return;
   if (write_->result()->ok()) {
-    written_with_ = writing_with_;
+    written_with_ = static_cast<const WriteLeaseRow&>(*write_).lease_of_row();
+    if (written_with_ != writing_with_) keeper_.Adopt(written_with_);
     pause_ = core::Duration(0);
   } else if (write_->must_not_serve()) {
     over_ = *write_->result();

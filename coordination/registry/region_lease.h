@@ -24,9 +24,11 @@ namespace homeport::coordination {
 class RegionLease {
  public:
   // `record`: as it is registered, if it is not yet. `token`: at random; the numbers after it are
-  // its own, too.
-  RegionLease(IncarnationRecord record, std::chrono::seconds ttl, Token token)
-      : record_(std::move(record)), token_(token), keeper_(ttl) {}
+  // its own, too. With `is_shared`, all nodes of the region renew the lease that the row already
+  // has. If each wrote the row under its own lease, the row could vanish while another node holds.
+  RegionLease(IncarnationRecord record, std::chrono::seconds ttl, Token token,
+              bool is_shared = false)
+      : record_(std::move(record)), is_shared_(is_shared), token_(token), keeper_(ttl) {}
   // What to ask now. nullopt: it is asked, or not yet time.
   std::optional<Request> Next(core::Instant now);
   void OnAnswer(core::Instant now, const Answer& answer);
@@ -42,6 +44,7 @@ class RegionLease {
   enum class Asked : uint8_t { kNothing, kLease, kRow };
 
   const IncarnationRecord record_;
+  const bool is_shared_;
   Token token_;
   LeaseKeeper keeper_;
   Asked asked_ = Asked::kNothing;

@@ -14,7 +14,9 @@
 
 #include "core/config/addresses.h"
 #include "core/config/names_config.h"
+#include "core/config/nodes_config.h"
 #include "core/config/table_reader.h"
+#include "core/config/uniqueness.h"
 
 namespace homeport::core {
 namespace {
@@ -57,21 +59,9 @@ bool IsOrigins(std::string_view text) {
   return text.find_first_of("\r\n") == std::string_view::npos;
 }
 
-// Finds what is given twice in the whole file.
-class Uniqueness {
- public:
-  explicit Uniqueness(const std::string& file) : file_(&file) {}
-  Status Add(std::string_view kind, std::string value, std::string key) {
-    const auto [first, inserted] = keys_.try_emplace({std::string(kind), value}, key);
-    if (inserted) return {};
-    return Status::BadRequest(fmt::format("{}: key {}: expected its own {}, found {}, which is {}",
-                                          *file_, key, kind, value, first->second));
-  }
-
- private:
-  const std::string* file_;
-  std::map<std::pair<std::string, std::string>, std::string> keys_;
-};
+// `path` names the table. A regional store has no fence.
+Result<CoordinationConfig> ReadCoordination(const toml::table& table, const std::string& file,
+                                            const std::string& path, Uniqueness* uniqueness);
 
 Result<ReplicaConfig> ReadReplica(const toml::table& table, const std::string& file,
                                   const std::string& path, Uniqueness* uniqueness) {
@@ -148,6 +138,7 @@ Result<RegionConfig> ReadRegion(const toml::table& table, const std::string& fil
   if (reader.status().ok() && replicas.size() % 3 != 0) {
     reader.Fail("replica", expected, fmt::to_string(replicas.size()));
   }
+  const NodeTables nodes = TakeNodeTables(&reader, &region);
   RETURN_IF_ERROR(reader.Finish());
   RETURN_IF_ERROR(uniqueness->Add("incarnation", fmt::to_string(region.incarnation.value()),
                                   reader.Path("incarnation")));
@@ -159,11 +150,17 @@ Result<RegionConfig> ReadRegion(const toml::table& table, const std::string& fil
     RETURN_IF_ERROR(uniqueness->Add("host and port", region.api, reader.Path("api")));
   }
   RETURN_IF_ERROR(ReadReplicas(replicas, file, path, uniqueness, &region));
+  RETURN_IF_ERROR(ReadNodes(nodes.nodes, file, path, uniqueness, &region));
+  if (nodes.store != nullptr) {
+    ASSIGN_OR_RETURN(region.store,
+                     ReadCoordination(*nodes.store, file, path + ".store", uniqueness));
+  }
   return region;
 }
 
 bool Listens(const RegionConfig& region, const std::string& endpoint) {
   return region.gateway == endpoint ||
+         std::ranges::count(region.nodes, endpoint, &NodeConfig::gateway) > 0 ||
          std::any_of(region.replicas.begin(), region.replicas.end(),
                      [&](const ReplicaConfig& replica) { return replica.endpoint == endpoint; });
 }
@@ -345,21 +342,24 @@ void ReadFence(TableReader* reader, CoordinationConfig* config) {
 }
 
 Result<CoordinationConfig> ReadCoordination(const toml::table& table, const std::string& file,
-                                            Uniqueness* uniqueness) {
-  TableReader reader(table, file, "coordination");
+                                            const std::string& path, Uniqueness* uniqueness) {
+  TableReader reader(table, file, path);
   CoordinationConfig config;
   const std::string kind = reader.Text("kind", "\"embedded\" or \"etcd\"", IsCoordinationKind);
   RETURN_IF_ERROR(reader.status());
   for (const auto& [value, name] : kCoordinationKinds) {
     if (name == kind) config.kind = value;
   }
-  ReadFence(&reader, &config);
+  if (path == "coordination") ReadFence(&reader, &config);
   if (config.kind == CoordinationKind::kEtcd) {
     config.endpoints = reader.Texts(
         "endpoints", 1, kCoordinationEndpointsMax,
         fmt::format("1 to {} strings like \"http://127.0.0.1:2379\"", kCoordinationEndpointsMax),
         IsHttpUrl);
     RETURN_IF_ERROR(reader.Finish());
+    // Each incarnation has a record of its own, so regions may share an etcd with one another.
+    Uniqueness beside_others = *uniqueness;
+    if (path != "coordination") uniqueness = &beside_others;
     for (const std::string& endpoint : config.endpoints) {
       RETURN_IF_ERROR(uniqueness->Add("host and port", std::string(WithoutHttp(endpoint)),
                                       reader.Path("endpoints")));
@@ -460,7 +460,8 @@ Result<ClusterConfig> ReadCluster(const toml::table& table, const std::string& f
   }
   Uniqueness uniqueness(file);
   if (coordination != nullptr) {
-    ASSIGN_OR_RETURN(config.coordination, ReadCoordination(*coordination, file, &uniqueness));
+    ASSIGN_OR_RETURN(config.coordination,
+                     ReadCoordination(*coordination, file, "coordination", &uniqueness));
   }
   for (size_t i = 0; i < regions.size(); ++i) {
     ASSIGN_OR_RETURN(RegionConfig region, ReadRegion(*regions[i], file, i + 1, &uniqueness));
@@ -480,13 +481,13 @@ std::string FormatIfSet(std::string_view key, const std::string& value) {
   return value.empty() ? "" : fmt::format("{} = {}\n", key, Quoted(value));
 }
 
-std::string FormatCoordination(const CoordinationConfig& config) {
+std::string FormatCoordination(const CoordinationConfig& config, std::string_view table) {
   if (config.kind == CoordinationKind::kNone) return "";
   std::string endpoints;
   for (const std::string& endpoint : config.endpoints) {
     endpoints += fmt::format("{}{}", endpoints.empty() ? "" : ", ", Quoted(endpoint));
   }
-  std::string text = fmt::format("\n[coordination]\nkind = {}\nendpoints = [{}]\n",
+  std::string text = fmt::format("\n[{}]\nkind = {}\nendpoints = [{}]\n", table,
                                  Quoted(KindName(config.kind)), endpoints);
   if (!config.http.empty()) text += fmt::format("http = {}\n", Quoted(config.http));
   text += FormatIfSet("listen", config.listen) + FormatIfSet("http_listen", config.http_listen);
@@ -592,7 +593,7 @@ std::string FormatClusterConfig(const ClusterConfig& config) {
     text += fmt::format("api_origins = {}\n", Quoted(config.api_origins));
   }
   text += FormatNames(config.messaging.handles);
-  text += FormatCoordination(config.coordination);
+  text += FormatCoordination(config.coordination, "coordination");
   for (const RegionConfig& region : config.regions) {
     text += fmt::format("\n[[region]]\nname = {}\nincarnation = {}\ngateway = {}\nhttp = {}\n",
                         Quoted(region.name), region.incarnation.value(), Quoted(region.gateway),
@@ -604,6 +605,8 @@ std::string FormatClusterConfig(const ClusterConfig& config) {
     if (!region.directory.empty()) {
       text += fmt::format("directory = {}\n", Quoted(region.directory));
     }
+    if (region.placement == Placement::kTogether) text += "placement = \"together\"\n";
+    text += FormatCoordination(region.store, "region.store") + FormatNodes(region.nodes);
     for (const ReplicaConfig& replica : region.replicas) {
       text += fmt::format("\n[[region.replica]]\nendpoint = {}\nhttp = {}\nzone = {}\n",
                           Quoted(replica.endpoint), Quoted(replica.http), Quoted(replica.zone));

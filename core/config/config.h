@@ -30,46 +30,6 @@ struct ReplicaConfig {
   const std::string& ListenHttp() const { return http_listen.empty() ? http : http_listen; }
 };
 
-struct RegionConfig {
-  std::string name;         // "sh"; [a-z0-9-]{1,16}
-  Incarnation incarnation;  // number of this life of the region
-  std::string gateway;      // "tcp://127.0.0.1:7101": clients
-  std::string http;
-  std::string api;        // "127.0.0.1:7103": clients, HTTP and WebSocket; empty: none
-  std::string directory;  // under the cluster's data; empty: as its name. docs/return.md
-  // Three per group, groups ascending; in a group the three slots.
-  std::vector<ReplicaConfig> replicas = std::vector<ReplicaConfig>(3);
-  // The addresses to listen on, if they differ from `gateway`, `http` and `api`, which others
-  // connect to.
-  std::string gateway_listen = {};
-  std::string http_listen = {};
-  std::string api_listen = {};
-  std::string api_url = {};  // The API's public URL, without a trailing slash. Empty: http://<api>.
-
-  const std::string& ListenGateway() const {
-    return gateway_listen.empty() ? gateway : gateway_listen;
-  }
-  const std::string& ListenHttp() const { return http_listen.empty() ? http : http_listen; }
-  const std::string& ListenApi() const { return api_listen.empty() ? api : api_listen; }
-
-  // Replicas are numbered from 1, three to a group: those of group 2 are 4, 5 and 6. A number names
-  // a directory (replica-4), and stays when other groups come and go.
-  uint8_t NumberOfReplica(size_t index) const {
-    return static_cast<uint8_t>(3 * (replicas[index].group - 1) + index % 3 + 1);
-  }
-  const std::string& DirectoryName() const { return directory.empty() ? name : directory; }
-  // Its index; nullopt when there is none with this number.
-  std::optional<size_t> FindReplica(uint64_t number) const;
-};
-
-// [[path]]: where processes of region `from` connect to reach the ones that listen at `to`, in
-// another region: a relay, a tunnel, a translated address.
-struct PathConfig {
-  std::string from;  // region
-  std::string to;    // "tcp://127.0.0.1:7110": a gateway or replica of another region
-  std::string via;   // "tcp://127.0.0.1:7300"
-};
-
 enum class CoordinationKind : uint8_t { kNone, kEmbedded, kEtcd };
 // What a region that is cut off does (docs/coordination.md, "Fence").
 enum class Fence : uint8_t {
@@ -98,6 +58,69 @@ struct CoordinationConfig {
 };
 std::string_view KindName(CoordinationKind kind);  // "none", "embedded", "etcd"
 std::string_view FenceName(Fence fence);           // "operator", "lease"
+
+// One of the processes that run a region, each with a full copy of its rows (docs/nodes.md).
+struct NodeConfig {
+  uint8_t number = 0;  // From 1. It names the node's directory.
+  std::string zone;
+  std::string gateway;  // For clients, other regions and the other nodes.
+  std::string http;
+  std::string api = {};  // Empty: the node serves no HTTP clients.
+  // The addresses to listen on, if they differ from those that others connect to.
+  std::string gateway_listen = {};
+  std::string http_listen = {};
+  std::string api_listen = {};
+};
+
+// Whether the shards' primaries are spread over the nodes, or kept on one.
+enum class Placement : uint8_t { kSpread, kTogether };
+
+struct RegionConfig {
+  std::string name;         // "sh"; [a-z0-9-]{1,16}
+  Incarnation incarnation;  // number of this life of the region
+  std::string gateway;      // "tcp://127.0.0.1:7101": clients
+  std::string http;
+  std::string api;        // "127.0.0.1:7103": clients, HTTP and WebSocket; empty: none
+  std::string directory;  // under the cluster's data; empty: as its name. docs/return.md
+  // Three per group, groups ascending; in a group the three slots.
+  std::vector<ReplicaConfig> replicas = std::vector<ReplicaConfig>(3);
+  // The addresses to listen on, if they differ from `gateway`, `http` and `api`, which others
+  // connect to.
+  std::string gateway_listen = {};
+  std::string http_listen = {};
+  std::string api_listen = {};
+  std::string api_url = {};  // The API's public URL, without a trailing slash. Empty: http://<api>.
+  std::vector<NodeConfig> nodes = {};  // Ascending by number. Empty: the region is one daemon.
+  Placement placement = Placement::kSpread;
+  CoordinationConfig store = {};  // The regional store, if there are nodes.
+
+  const std::string& ListenGateway() const {
+    return gateway_listen.empty() ? gateway : gateway_listen;
+  }
+  const std::string& ListenHttp() const { return http_listen.empty() ? http : http_listen; }
+  const std::string& ListenApi() const { return api_listen.empty() ? api : api_listen; }
+
+  // Replicas are numbered from 1, three to a group: those of group 2 are 4, 5 and 6. A number names
+  // a directory (replica-4), and stays when other groups come and go.
+  uint8_t NumberOfReplica(size_t index) const {
+    return static_cast<uint8_t>(3 * (replicas[index].group - 1) + index % 3 + 1);
+  }
+  const std::string& DirectoryName() const { return directory.empty() ? name : directory; }
+  // Its index; nullopt when there is none with this number.
+  std::optional<size_t> FindReplica(uint64_t number) const;
+  // Returns null if there is no node with this number.
+  const NodeConfig* FindNode(uint64_t number) const;
+  // Returns the addresses that serve /readyz for the region: its nodes', or else its daemon's.
+  std::vector<std::string> HttpAddresses() const;
+};
+
+// [[path]]: where processes of region `from` connect to reach the ones that listen at `to`, in
+// another region: a relay, a tunnel, a translated address.
+struct PathConfig {
+  std::string from;  // region
+  std::string to;    // "tcp://127.0.0.1:7110": a gateway or replica of another region
+  std::string via;   // "tcp://127.0.0.1:7300"
+};
 
 struct ClusterConfig {
   std::string file;     // where it was read from
@@ -138,11 +161,16 @@ struct ClusterConfig {
   std::string DirectoryOf(const RegionConfig& region) const {
     return data + '/' + region.DirectoryName();
   }
+  std::string DirectoryOf(const RegionConfig& region, const NodeConfig& node) const {
+    return DirectoryOf(region) + "/node-" + std::to_string(node.number);
+  }
   const RegionConfig* FindRegion(std::string_view name) const;
   const RegionConfig* FindRegion(Incarnation incarnation) const;
   // Where a process of region `from` connects to reach what listens at `endpoint`; that endpoint
   // itself when no path is given. Clients are in no region: they connect to gateways as they are.
   std::string SeenFrom(std::string_view from, const std::string& endpoint) const;
+  // Returns where a process of region `from` connects to reach each node of `region`.
+  std::vector<std::string> NodesSeenFrom(std::string_view from, const RegionConfig& region) const;
 };
 
 inline constexpr uint64_t kConfigBytesMax = 16 << 20;
@@ -153,6 +181,7 @@ inline constexpr size_t kCoordinationEndpointsMax = 9;
 inline constexpr uint32_t kLeaseSecondsMin = 3;
 inline constexpr uint32_t kLeaseSecondsMax = 3600;
 inline constexpr uint32_t kFailoverSecondsMax = 24 * 3600;
+inline constexpr uint8_t kNodeNumberMax = 31;
 inline constexpr size_t kGroupsPerRegionMax = 21;
 inline constexpr size_t kPathsMax = kRegionsMax * kRegionsMax * 3 * kGroupsPerRegionMax;
 inline constexpr uint8_t kGroupNumberMax = 85;  // ever given in a region; replicas fit a byte

@@ -44,7 +44,8 @@ bool Reconnects::Take() {
     uint16_t kind = 0;
     CHECK(zmq_msg_size(&frame) >= sizeof kind, "an event has a kind");
     std::memcpy(&kind, zmq_msg_data(&frame), sizeof kind);
-    (kind == ZMQ_EVENT_DISCONNECTED ? lost_ : any) = true;
+    is_up_ = kind != ZMQ_EVENT_DISCONNECTED;
+    (is_up_ ? any : lost_) = true;
   }
   zmq_msg_close(&frame);
   return any;

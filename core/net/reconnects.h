@@ -24,6 +24,8 @@ class Reconnects {
   bool Take();
   // Likewise for connections lost, as far as Take has looked.
   bool TakeLost() { return std::exchange(lost_, false); }
+  // Whether the last event that Take has seen was a connection.
+  bool is_up() const { return is_up_; }
   Pollable* pollable() { return &pollable_; }  // readable when Take is worth a call
   int fd();                                    // for other loops, as DealerSocket's
 
@@ -35,6 +37,7 @@ class Reconnects {
   void* raw_;
   Pollable pollable_;
   bool lost_ = false;
+  bool is_up_ = false;
 };
 
 }  // namespace homeport::core

@@ -251,11 +251,9 @@ bool RouterSocket::Send(const PeerId& peer, Frames frames) {
   return false;
 }
 
-Result<std::unique_ptr<DealerSocket>> DealerSocket::Connect(Context& context,
-                                                            const std::string& endpoint,
-                                                            uint64_t frame_bytes_max,
-                                                            WhenDown when_down,
-                                                            const PeerId& identity) {
+Result<std::unique_ptr<DealerSocket>> DealerSocket::Connect(
+    Context& context, const std::string& endpoint, uint64_t frame_bytes_max, WhenDown when_down,
+    const PeerId& identity, const std::function<void(DealerSocket&)>& prepare) {
   std::unique_ptr<DealerSocket> socket(
       new DealerSocket(std::make_unique<DealerConnection>(context, endpoint)));
   void* raw = socket->raw_;
@@ -277,6 +275,7 @@ Result<std::unique_ptr<DealerSocket>> DealerSocket::Connect(Context& context,
     CHECK(zmq_setsockopt(raw, ZMQ_ROUTING_ID, identity.data(), identity.size()) == 0,
           "an identity is short and does not begin with a zero");
   }
+  if (prepare) prepare(*socket);
   RETURN_IF_ERROR(socket->connection_->Begin(raw));
   return socket;
 }

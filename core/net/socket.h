@@ -7,6 +7,7 @@
 #include <poll.h>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -93,12 +94,11 @@ class DealerSocket {
  public:
   // Connects in the background and again after every loss, for ever. `identity`: the PeerId that it
   // has at every RouterSocket; empty: one that ZeroMQ chooses for each connection. No two may have
-  // the same: the later one takes the other's place.
-  static Result<std::unique_ptr<DealerSocket>> Connect(Context& context,
-                                                       const std::string& endpoint,
-                                                       uint64_t frame_bytes_max,
-                                                       WhenDown when_down = WhenDown::kQueue,
-                                                       const PeerId& identity = "");
+  // the same: the later one takes the other's place. `prepare` is called before it connects.
+  static Result<std::unique_ptr<DealerSocket>> Connect(
+      Context& context, const std::string& endpoint, uint64_t frame_bytes_max,
+      WhenDown when_down = WhenDown::kQueue, const PeerId& identity = "",
+      const std::function<void(DealerSocket&)>& prepare = nullptr);
   ~DealerSocket();
   DealerSocket(const DealerSocket&) = delete;
   DealerSocket& operator=(const DealerSocket&) = delete;

@@ -66,6 +66,7 @@ struct Peer {
   std::future<Resolved> resolving;
   size_t attempts = 0;  // Successive attempts use the addresses of a name in turn.
   std::optional<Connection> connection;
+  uint64_t connection_number = 0;
   std::optional<Instant> next_try = Instant();  // nullopt: it has just gone down
   Duration retry_after = ZmtpDealers::kRetryAfter;
 };
@@ -115,6 +116,7 @@ struct ZmtpDealers::Impl {
   std::deque<std::pair<Link, Frames>> received;
   bool has_looked = false;  // in this round of Receive
   uint64_t malformed = 0;
+  uint64_t connections = 0;
 };
 
 // ---- connecting
@@ -140,6 +142,7 @@ void ZmtpDealers::Impl::Open(Instant now, Link link, Peer& peer, const SocketAdd
   const int fd = ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return;  // perhaps one is left the next time
   Connection& connection = peer.connection.emplace(fd, now, options);
+  peer.connection_number = ++connections;
   connection.queue.Add(ZmtpSession::Greeting());
   SetTcpOptions(fd);
   const int failed = ::connect(fd, address.raw(), address.size);
@@ -245,6 +248,11 @@ std::vector<Link> ZmtpDealers::links() const {
   std::vector<Link> links;
   for (const auto& [link, peer] : impl_->peers) links.push_back(link);
   return links;
+}
+
+uint64_t ZmtpDealers::ConnectionOf(Link link) const {
+  const auto known = impl_->peers.find(link);
+  return known != impl_->peers.end() && known->second.is_up() ? known->second.connection_number : 0;
 }
 
 void ZmtpDealers::AwaitUp(Duration wait_max) {

@@ -58,6 +58,8 @@ class ZmtpDealers {
   // Also drops what came from it and was not received yet.
   void Disconnect(Link link);
   std::vector<Link> links() const;
+  // Returns 0 while the link is not up, and otherwise a number that differs for each connection.
+  uint64_t ConnectionOf(Link link) const;
   // Until all links are up, so long at most. For the start: what comes meanwhile is dropped.
   void AwaitUp(Duration wait_max);
 

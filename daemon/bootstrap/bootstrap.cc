@@ -41,6 +41,7 @@ constexpr Duration kAskedEvery = std::chrono::seconds(1);      // who knows this
 constexpr Duration kAnsweredWithin = std::chrono::seconds(3);  // then asked again
 constexpr Duration kStoreTimeout = std::chrono::seconds(2);
 constexpr int kTriesToGiveBack = 2;
+constexpr int kTriesPerNode = 20;
 constexpr Duration kTriedAgainAfter = std::chrono::seconds(1);
 constexpr Duration kStopLookedAtEvery = std::chrono::milliseconds(50);
 constexpr double kBytesPerSecondMax = 32 << 20;
@@ -117,6 +118,8 @@ class Bootstrapper {
   Status Run();
 
  private:
+  std::vector<std::string> GatewaysOf(const core::RegionConfig& region) const;
+  Status ConnectToSource();
   Status AwaitMembership();
   Status TakeHello(const core::RegionConfig& of, core::DealerSocket* socket, bool* knows) const;
   core::Takeovers KnownTakeovers();
@@ -141,6 +144,7 @@ class Bootstrapper {
   const std::string dir_;
   Progress progress_;
   Mark mark_;
+  std::vector<std::string> sources_;  // The gateways of the source region; it asks the first.
   std::unique_ptr<core::DealerSocket> source_;
   uint64_t asked_ = 0;
 };
@@ -157,17 +161,28 @@ Status Bootstrapper::Run() {
                    core::HttpServer::Start(
                        region_.ListenHttp(), std::make_shared<prometheus::Registry>(),
                        [] { return core::Health{}; }, [this] { return progress_.Ready(); }));
-  ASSIGN_OR_RETURN(source_, core::DealerSocket::Connect(
-                                context_, config_.SeenFrom(region_.name, from->gateway),
-                                kSnapshotRowsBytesMax, core::WhenDown::kDrop,
-                                NewSealedId(core::SnapshotKey::FromSecret(config_.secret),
-                                            SealedRole::kOperator, core::RandomBits())));
+  sources_ = GatewaysOf(*from);
+  RETURN_IF_ERROR(ConnectToSource());
   if (mark_.phase == Phase::kAsked) {
     RETURN_IF_ERROR(AwaitMembership());
     RETURN_IF_ERROR(Begin());
   }
   if (mark_.phase == Phase::kPulling) RETURN_IF_ERROR(Pull());
   return Install();
+}
+
+std::vector<std::string> Bootstrapper::GatewaysOf(const core::RegionConfig& region) const {
+  if (region.nodes.empty()) return {config_.SeenFrom(region_.name, region.gateway)};
+  return config_.NodesSeenFrom(region_.name, region);
+}
+
+Status Bootstrapper::ConnectToSource() {
+  ASSIGN_OR_RETURN(
+      source_, core::DealerSocket::Connect(
+                   context_, sources_.front(), kSnapshotRowsBytesMax, core::WhenDown::kDrop,
+                   NewSealedId(core::SnapshotKey::FromSecret(config_.secret), SealedRole::kOperator,
+                               core::RandomBits())));
+  return {};
 }
 
 // False when it is to stop.
@@ -191,20 +206,24 @@ Status Bootstrapper::AwaitMembership() {
   std::vector<Other> others;
   for (const core::RegionConfig& one : config_.regions) {
     if (one.incarnation == region_.incarnation) continue;
-    ASSIGN_OR_RETURN(auto socket, core::DealerSocket::Connect(
-                                      context_, config_.SeenFrom(region_.name, one.gateway),
-                                      kHelloBytesMax, core::WhenDown::kDrop));
-    others.push_back({&one, std::move(socket)});
+    // Any node of a region may be the one that trims, so each must know.
+    for (const std::string& endpoint : GatewaysOf(one)) {
+      ASSIGN_OR_RETURN(auto socket, core::DealerSocket::Connect(context_, endpoint, kHelloBytesMax,
+                                                                core::WhenDown::kDrop));
+      others.push_back({&one, std::move(socket)});
+    }
   }
   while (true) {
     // The dead trim nothing.
     const core::Takeovers takeovers = KnownTakeovers();
     std::string waits_for;
     size_t left = 0;
+    const core::RegionConfig* named = nullptr;
     for (Other& other : others) {
       RETURN_IF_ERROR(TakeHello(*other.region, other.socket.get(), &other.knows));
       if (other.knows || takeovers.IsDead(other.region->incarnation)) continue;
-      waits_for += (left++ == 0 ? "" : ", ") + other.region->name;
+      if (std::exchange(named, other.region) != other.region)
+        waits_for += (left++ == 0 ? "" : ", ") + other.region->name;
       other.socket->Send({core::SharedBytes(EncodeRequest(++asked_, HelloRequest{}))});
     }
     if (waits_for.empty()) return {};
@@ -325,9 +344,14 @@ Status Bootstrapper::PullPages(core::RocksStore* store) {
 // Asks until it is answered; what is damaged or does not go now, again.
 Result<SnapshotAnswer> Bootstrapper::Ask(SnapshotAsk ask, int tries_max) {
   ask.number = ++asked_;
-  core::Poller poller;
-  poller.Add(source_->pollable());
   for (int tries = 0; !stop_ && tries < tries_max; ++tries) {
+    // Another node does not have the snapshot, and says so. The bootstrap then starts over there.
+    if (sources_.size() > 1 && tries > 0 && tries % kTriesPerNode == 0) {
+      std::rotate(sources_.begin(), sources_.begin() + 1, sources_.end());
+      RETURN_IF_ERROR(ConnectToSource());
+    }
+    core::Poller poller;
+    poller.Add(source_->pollable());
     source_->Send({core::SharedBytes(std::string(kSnapshotFrame)),
                    core::SharedBytes(EncodeSnapshotAsk(ask))});
     const Instant until = SteadyNow() + kAnsweredWithin;

@@ -16,6 +16,7 @@ struct SnapshotAsk {
     page @4 :Data;             # the rows after this key
     taken @5 :Void;            # it may go
   }
+  isForNode @6 :Bool;          # A node of the same region asks for all tables, under the id of its copy.
 }
 struct SnapshotAnswer {
   version @0 :UInt16;

@@ -103,7 +103,9 @@ SnapshotAnswer SnapshotLender::Answer(const SnapshotAsk& ask) {
   lent_[ask.snapshot] = core::SteadyNow();
   answer.rows_about = (*store)->RowsAbout();
   if (const auto* after = std::get_if<SnapshotRowsAfter>(&ask.what)) {
-    core::SnapshotPage page = core::ReadSnapshotPage(**store, after->key, kSnapshotPageBytes);
+    core::SnapshotPage page = core::ReadSnapshotPage(
+        **store, after->key, kSnapshotPageBytes,
+        ask.is_for_node ? core::SnapshotTables::kAll : core::SnapshotTables::kForAnotherRegion);
     answer.rows = std::move(page.rows);
     answer.count = page.count;
     answer.is_last = page.is_last;

@@ -33,6 +33,7 @@ std::string EncodeSnapshotAsk(const SnapshotAsk& ask) {
     root.setVersion(wire::SNAPSHOT_VERSION);
     root.setNumber(ask.number);
     root.setSnapshot(ask.snapshot);
+    root.setIsForNode(ask.is_for_node);
     if (const auto* page = std::get_if<SnapshotRowsAfter>(&ask.what)) {
       root.setPage(core::Data(page->key));
     } else if (std::holds_alternative<SnapshotTaken>(ask.what)) {
@@ -50,6 +51,7 @@ Result<SnapshotAsk> DecodeSnapshotAsk(std::string_view bytes) {
         RETURN_IF_ERROR(CheckVersion(root.getVersion()));
         ask.number = root.getNumber();
         ask.snapshot = root.getSnapshot();
+        ask.is_for_node = root.getIsForNode();
         switch (root.which()) {
           case wire::SnapshotAsk::MAKE:
             return {};

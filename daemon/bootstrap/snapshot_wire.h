@@ -28,6 +28,7 @@ struct SnapshotAsk {
   uint64_t number = 0;
   uint64_t snapshot = 0;
   std::variant<MakeSnapshot, SnapshotRowsAfter, SnapshotTaken> what;
+  bool is_for_node = false;  // A node of the same region asks. `snapshot` is the id of its copy.
 };
 struct SnapshotAnswer {
   uint64_t number = 0;

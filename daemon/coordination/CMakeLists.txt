@@ -1,2 +1,1 @@
-homeport_folder(
-  USES core/messaging/evaluate coordination/registry coordination/backends quorum_queue/client)
+homeport_folder(USES core/messaging/evaluate daemon/failover)

@@ -64,12 +64,17 @@ Status GoOnWithout(const core::ClusterConfig& config, const core::RegionConfig& 
 // While a takeover is under way what the dead wrote is being counted. Who starts then waits until
 // it is known whether it is dead.
 Status CheckNotTakenOver(coordination::BlockingStore& store, const core::ClusterConfig& config,
-                         const core::RegionConfig& region, core::Duration wait) {
+                         const core::RegionConfig& region, core::Duration wait,
+                         bool must_know = false) {
   const auto rows = store.AskFor<coordination::Rows>(
       coordination::Get{std::string(coordination::kTakeoversKey)}, wait);
+  if (!rows.ok() && must_know) return rows.status();
   if (!rows.ok() || rows->rows.empty()) return {};
   const auto view =
       coordination::ReadTakeoverView({{rows->rows[0].key, rows->rows[0]}}, IncarnationsOf(config));
+  if (must_know && view.ok() && view->record.state.committed.IsDead(region.incarnation)) {
+    return Status::Unavailable(fmt::format("region {} has just been failed over", region.name));
+  }
   if (!view.ok() || !view->record.state.attempt) return {};
   if (!view->record.state.attempt->Kills(region.incarnation)) return {};
   return Status::Unavailable(fmt::format("region {} starts only if this is aborted: {}",
@@ -85,7 +90,58 @@ IdRange FirstIds(coordination::BlockingStore& store, const core::ClusterConfig& 
   return {};
 }
 
+// `must_not_serve` is set if the registry's records refuse the incarnation.
+Status Register(coordination::BlockingStore& store, const core::RegionConfig& region,
+                bool* must_not_serve) {
+  coordination::RegisterIncarnation join(
+      {region.incarnation, region.name, coordination::IncarnationState::kLive, core::WallNow()},
+      NewToken());
+  Status joined = store.Run(join, kCoordinationWait);
+  *must_not_serve = join.must_not_serve();
+  return joined;
+}
+
 }  // namespace
+
+core::Result<IdRange> JoinCoordinationAsNode(core::Context& context,
+                                             const core::ClusterConfig& config,
+                                             const core::RegionConfig& region) {
+  if (config.coordination.kind == core::CoordinationKind::kNone) return IdRange();
+  ASSIGN_OR_RETURN(auto client, coordination::OpenCoordination(context, config));
+  coordination::BlockingStore store(std::move(client));
+  bool must_not_serve = false;
+  const Status joined = Register(store, region, &must_not_serve);
+  if (must_not_serve) return joined;
+  if (!joined.ok()) {
+    core::LogWarn("coordination_away", {{"region", region.name}, {"why", joined.ToString()}});
+    return IdRange();
+  }
+  RETURN_IF_ERROR(CheckNotTakenOver(store, config, region, kCoordinationWait));
+  return FirstIds(store, config, region, kCoordinationWait);
+}
+
+core::Result<EpochBlock> ReserveEpochBlock(core::Context& context,
+                                           const core::ClusterConfig& config,
+                                           const core::RegionConfig& region, uint64_t above,
+                                           bool is_for_tail) {
+  ASSIGN_OR_RETURN(auto client, coordination::OpenCoordination(context, config));
+  coordination::BlockingStore store(std::move(client));
+  const auto check = [&]() -> Status {
+    if (is_for_tail) return {};
+    bool must_not_serve = false;
+    RETURN_IF_ERROR(Register(store, region, &must_not_serve));
+    return CheckNotTakenOver(store, config, region, kCoordinationWait, true);
+  };
+  RETURN_IF_ERROR(check());
+  coordination::ReserveEpochs reserve(region.incarnation, above, NewToken());
+  RETURN_IF_ERROR(store.Run(reserve, kCoordinationWait));
+  // A failover that begins after this second check closes the streams with a still higher epoch.
+  RETURN_IF_ERROR(check());
+  core::LogInfo("epochs_reserved", {{"region", region.name},
+                                    {"first", std::to_string(reserve.first())},
+                                    {"last", std::to_string(reserve.last())}});
+  return EpochBlock{reserve.first(), reserve.last()};
+}
 
 core::Result<IdRange> JoinCoordination(core::Context& context, const core::ClusterConfig& config,
                                        const core::RegionConfig& region,

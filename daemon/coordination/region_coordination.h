@@ -28,4 +28,21 @@ core::Result<core::IdRange> JoinCoordination(core::Context& context,
                                              quorum_queue::LocalGrantStore* grants,
                                              core::Duration wait = kCoordinationWait);
 
+// The same for a node, which takes its epochs from the regional store.
+core::Result<core::IdRange> JoinCoordinationAsNode(core::Context& context,
+                                                   const core::ClusterConfig& config,
+                                                   const core::RegionConfig& region);
+
+struct EpochBlock {
+  uint64_t first = 0;
+  uint64_t last = 0;
+};
+// Reserves counters above `above` for the region's writer epochs. Returns kFenced if the region has
+// been failed over, and another error while a failover of it is in progress or the store is down.
+// With `is_for_tail` it reserves them in any case, for a failed region that serves its tail.
+core::Result<EpochBlock> ReserveEpochBlock(core::Context& context,
+                                           const core::ClusterConfig& config,
+                                           const core::RegionConfig& region, uint64_t above,
+                                           bool is_for_tail = false);
+
 }  // namespace homeport::router

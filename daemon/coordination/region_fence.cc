@@ -36,7 +36,7 @@ core::Result<std::unique_ptr<RegionFence>> RegionFence::Open(core::Context& cont
     ASSIGN_OR_RETURN(auto client, coordination::OpenCoordination(context, config));
     RegionLease lease(
         {region.incarnation, region.name, coordination::IncarnationState::kLive, core::WallNow()},
-        ttl, coordination::NewToken());
+        ttl, coordination::NewToken(), !region.nodes.empty());
     leased.emplace(Leased{std::move(client), std::move(lease), 0,
                           Status::Unavailable("the coordination store has not answered yet")});
   }
@@ -50,8 +50,9 @@ std::optional<int> RegionFence::fd() const {
   return leased_->client->fd();
 }
 
-void RegionFence::Turn() {
+void RegionFence::Turn(bool renews) {
   if (!leased_) return;
+  leased_->renews = renews;
   uint64_t number = 0;
   Answer answer;
   while (leased_->client->Take(&number, &answer)) {
@@ -63,7 +64,7 @@ void RegionFence::Turn() {
     if (coordination::IsUnknown(leased_->trouble)) leased_->trouble = coordination::NoAnswer(false);
     leased_->lease.OnAnswer(BootNow(), answer);
   }
-  if (leased_->asked == 0) {
+  if (leased_->asked == 0 && renews) {
     if (auto request = leased_->lease.Next(BootNow())) {
       leased_->asked = leased_->client->Begin(std::move(*request), call_timeout_);
     }
@@ -86,7 +87,7 @@ void RegionFence::TellChange() {
 std::optional<Duration> RegionFence::Wait() const {
   if (!leased_) return std::nullopt;
   const Instant now = BootNow();
-  std::optional<Instant> next = leased_->lease.NextDeadline(now);
+  std::optional<Instant> next = leased_->renews ? leased_->lease.NextDeadline(now) : std::nullopt;
   // That it is over is told then, not with the next answer.
   if (leased_->lease.Holds(now)) {
     const Instant ends = leased_->lease.holds_until();

@@ -28,7 +28,8 @@ class RegionFence {
   // Readable when Turn has something to take; nullopt: there never is.
   std::optional<int> fd() const;
   // Asks what is due and takes what was answered.
-  void Turn();
+  // Without `renews` it lets the lease run out, as a node does that sees no leader.
+  void Turn(bool renews = true);
   // For how long Turn has nothing to ask; nullopt: until fd is readable.
   std::optional<core::Duration> Wait() const;
 
@@ -44,6 +45,7 @@ class RegionFence {
     coordination::RegionLease lease;
     uint64_t asked = 0;  // number of the call under way; 0: none
     core::Status trouble;
+    bool renews = true;
   };
   RegionFence(std::string region, core::Duration call_timeout, std::optional<Leased> leased)
       : region_(std::move(region)), call_timeout_(call_timeout), leased_(std::move(leased)) {}

@@ -30,6 +30,10 @@ class RegionIds {
             const core::IdRange& range);
   // About once a second. `through`: the highest number that one of its shards has given out.
   void Look(core::Instant now, uint64_t through);
+  // Takes over a range that another node of the region has reserved.
+  void Adopt(const core::IdRange& range) {
+    if (range.last != range_.last) range_ = range;
+  }
   // Goes on with what is under way. Where ids are to come from now on, if that is new.
   std::optional<core::IdRange> Turn(core::Instant now);
   // What is left of the range above `through`, as of Look. Shards that go on from there stay close

@@ -11,6 +11,7 @@
 #include "core/io/clock.h"
 #include "core/io/files.h"
 #include "core/io/log.h"
+#include "core/messaging/entries/entry.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/operations.h"
 #include "core/messaging/model/rows.h"
@@ -23,6 +24,9 @@ using core::Instant;
 namespace {
 
 constexpr core::Duration kLookEvery = std::chrono::seconds(1);
+constexpr core::Duration kLookAtRescueEvery = std::chrono::milliseconds(50);
+// Entries count as missing once none of them has arrived for this long.
+constexpr core::Duration kPullPatience = std::chrono::seconds(5);
 constexpr core::Duration kCallTimeout = std::chrono::seconds(2);
 
 }  // namespace
@@ -87,8 +91,7 @@ core::Result<std::unique_ptr<RegionTakeovers>> RegionTakeovers::Open(
     }
   }
   return std::unique_ptr<RegionTakeovers>(
-      new RegionTakeovers(std::move(linked), region.incarnation, IncarnationsOf(config),
-                          config.coordination.failover_max_missing));
+      new RegionTakeovers(std::move(linked), context, config, region.incarnation));
 }
 
 std::optional<int> RegionTakeovers::fd() const {
@@ -97,7 +100,7 @@ std::optional<int> RegionTakeovers::fd() const {
 }
 
 std::optional<core::TakeoverState> RegionTakeovers::Turn(Instant now, const core::StoreView& rows,
-                                                         const Missing& missing) {
+                                                         const Missing& missing, bool may_begin) {
   if (!linked_) return std::nullopt;
   auto& [client, mirror, clerk, watching, asking, failover, begin, beginning] = *linked_;
   uint64_t number = 0;
@@ -118,7 +121,11 @@ std::optional<core::TakeoverState> RegionTakeovers::Turn(Instant now, const core
   std::optional<core::TakeoverState> news;
   if (mirror.complete()) {
     if (!mirror.TakeChanges().empty() || !known_) news = Look();
-    if (failover) LookForTheDead(now, rows, missing);
+    if (failover && (may_begin || rescue_ != nullptr)) {
+      LookForTheDead(now, rows, missing);
+    } else if (failover) {
+      look_at_ = now + kLookEvery;
+    }
   }
   if (watching == 0) {
     if (auto request = mirror.Next(now))
@@ -138,7 +145,7 @@ void RegionTakeovers::LookForTheDead(Instant now, const core::StoreView& rows,
   auto& [client, mirror, clerk, watching, asking, failover, begin, beginning] = *linked_;
   std::optional<core::Incarnation> dead;
   if (now >= look_at_) {
-    look_at_ = now + kLookEvery;
+    look_at_ = now + (rescue_ != nullptr ? kLookAtRescueEvery : kLookEvery);
     std::set<core::Incarnation> closed;
     for (const core::RegionState& state : core::LoadRegionStates(rows)) {
       if (state.on) closed.insert(state.region);  // drained or blocked
@@ -146,22 +153,48 @@ void RegionTakeovers::LookForTheDead(Instant now, const core::StoreView& rows,
     dead = failover->Look(now, mirror.rows(), closed);
     if (!failover->NextDeadline()) has_refused_ = false;
   }
-  if (dead && begin == nullptr && MayGiveUp(*dead, missing(*dead))) {
-    core::LogWarn("failover_without_operator", {{"dead", std::to_string(dead->value())}});
+  if (rescue_ != nullptr && rescue_->is_over()) rescue_.reset();
+  if (dead && rescue_ == nullptr) {
+    rescue_ = std::make_unique<StreamRescue>(context_, config_, *dead);
+    lacked_ = UINT64_MAX;
+    look_at_ = now + kLookAtRescueEvery;
+  }
+  if (rescue_ == nullptr || rescue_->is_ending()) return;
+  if (begin == nullptr) {
+    const std::optional<uint64_t> lacked = MissingAfterRescue(now, rows, missing);
+    if (!lacked) return;
+    if (!MayGiveUp(rescue_->dead(), *lacked)) return rescue_->End(false);
+    core::LogWarn("failover_without_operator", {{"dead", std::to_string(rescue_->dead().value())}});
     begin = std::make_unique<coordination::BeginTakeover>(
         coordination::TakeoverOrder{
-            {*dead}, self_, kNobody, core::WallNow(), core::RandomBits() | 1, true},
+            {rescue_->dead()}, self_, kNobody, core::WallNow(), core::RandomBits() | 1, true},
         configured_, coordination::NewToken());
   }
-  if (begin == nullptr || beginning != 0) return;
+  if (beginning != 0) return;
   if (begin->result()) {
     if (!begin->result()->ok()) {
       core::LogWarn("failover_not_begun", {{"why", begin->result()->ToString()}});
     }
+    rescue_->End(begin->result()->ok());
     begin.reset();
     return;
   }
   if (auto request = begin->Next(now)) beginning = client->Begin(std::move(*request), kCallTimeout);
+}
+
+std::optional<uint64_t> RegionTakeovers::MissingAfterRescue(Instant now,
+                                                            const core::StoreView& rows,
+                                                            const Missing& missing) {
+  const std::optional<StreamRescue::Positions> committed = rescue_->committed();
+  if (!committed) return std::nullopt;
+  uint64_t lacked = 0;
+  for (const auto& [stream, last] : *committed) {
+    lacked += last - std::min(last, core::AppliedSeq(rows, stream).value());
+  }
+  lacked = std::max(lacked, missing(rescue_->dead()));
+  if (lacked < std::exchange(lacked_, lacked)) pull_until_ = now + kPullPatience;
+  if (lacked > 0 && !committed->empty() && now < pull_until_) return std::nullopt;
+  return lacked;
 }
 
 bool RegionTakeovers::MayGiveUp(core::Incarnation dead, uint64_t missing) {
@@ -194,6 +227,7 @@ std::optional<core::TakeoverState> RegionTakeovers::Look() {
   linked_->clerk.Look(rows);
   const auto row = rows.find(std::string(coordination::kTakeoversKey));
   core::TakeoverState state;
+  const uint64_t attempt_before = last_attempt_;
   if (row != rows.end()) {
     auto record = coordination::DecodeTakeoverRecord(row->second.value);
     if (!record.ok()) {
@@ -202,9 +236,10 @@ std::optional<core::TakeoverState> RegionTakeovers::Look() {
     }
     begun_by_ = record->by;
     order_ = record->order;
+    last_attempt_ = record->last_attempt;
     state = std::move(record->state);
   }
-  if (known_ == state) return std::nullopt;
+  if (known_ == state && last_attempt_ == attempt_before) return std::nullopt;
   known_ = state;
   return state;
 }

@@ -21,6 +21,7 @@
 #include "core/status.h"
 #include "core/store/store.h"
 #include "core/time.h"
+#include "daemon/failover/stream_rescue.h"
 
 namespace homeport::router {
 
@@ -49,9 +50,10 @@ class RegionTakeovers {
   // Readable when Turn has something to take; nullopt: there never is.
   std::optional<int> fd() const;
   // Asks what is due and takes what was answered. What the store says now, if it says another thing
-  // than before. `rows`: the region's own, which have what operators ordered.
+  // than before. `rows`: the region's own, which have what operators ordered. Only with `may_begin`
+  // does it begin an automatic failover.
   std::optional<core::TakeoverState> Turn(core::Instant now, const core::StoreView& rows,
-                                          const Missing& missing);
+                                          const Missing& missing, bool may_begin = true);
   // For the journal, once: a region was not given up, since too much of it is missing.
   std::optional<core::JournalRecord> TakeRefusal() { return std::exchange(refusal_, {}); }
   std::optional<core::Instant> NextDeadline() const;
@@ -60,6 +62,8 @@ class RegionTakeovers {
   // Who began the last takeover, empty when there was none, and the number of the order.
   const std::string& begun_by() const { return begun_by_; }
   uint64_t order() const { return order_; }
+  // The id of the attempt in the state that Turn returned last, or else of the last attempt.
+  uint64_t last_attempt() const { return last_attempt_; }
 
  private:
   struct Linked {
@@ -72,22 +76,32 @@ class RegionTakeovers {
     std::unique_ptr<coordination::BeginTakeover> begin = {};  // ordered by failover
     uint64_t beginning = 0;
   };
-  RegionTakeovers(std::optional<Linked> linked, core::Incarnation self,
-                  std::vector<coordination::IncarnationRecord> configured, uint64_t max_missing)
+  RegionTakeovers(std::optional<Linked> linked, core::Context& context,
+                  const core::ClusterConfig& config, core::Incarnation self)
       : linked_(std::move(linked)),
+        context_(context),
+        config_(config),
         self_(self),
-        configured_(std::move(configured)),
-        max_missing_(max_missing) {}
+        configured_(IncarnationsOf(config)),
+        max_missing_(config.coordination.failover_max_missing) {}
   void LookForTheDead(core::Instant now, const core::StoreView& rows, const Missing& missing);
+  // Returns how many entries of the failed region this one lacks, once pulling more is no use.
+  std::optional<uint64_t> MissingAfterRescue(core::Instant now, const core::StoreView& rows,
+                                             const Missing& missing);
   bool MayGiveUp(core::Incarnation dead, uint64_t missing);
   const std::string& NameOf(core::Incarnation region) const;
   std::optional<core::TakeoverState> Look();
   void TellTrouble();
 
   std::optional<Linked> linked_;
+  core::Context& context_;
+  const core::ClusterConfig config_;
   const core::Incarnation self_;
   const std::vector<coordination::IncarnationRecord> configured_;
   const uint64_t max_missing_;
+  std::unique_ptr<StreamRescue> rescue_;  // While an automatic failover is prepared and begun.
+  uint64_t lacked_ = 0;                   // The entries that were missing at the last look.
+  core::Instant pull_until_;
   bool has_refused_ = false;  // since that region lacks its lease
   std::optional<core::JournalRecord> refusal_;
   std::optional<core::TakeoverState> known_;
@@ -95,6 +109,7 @@ class RegionTakeovers {
   std::string trouble_;    // as it was logged last
   std::string begun_by_;
   uint64_t order_ = 0;
+  uint64_t last_attempt_ = 0;
 };
 
 }  // namespace homeport::router

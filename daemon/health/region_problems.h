@@ -14,9 +14,9 @@
 namespace homeport::router {
 
 inline constexpr std::string_view kLoopStuck = "loop_stuck";
-inline constexpr std::array<std::string_view, 7> kProblemCauses = {
+inline constexpr std::array<std::string_view, 8> kProblemCauses = {
     "store_failing", "relay_log_full", "replicas_full", "no_quorum",
-    "lease_lost",    kLoopStuck,       "clock"};
+    "lease_lost",    kLoopStuck,       "clock",         "regional_store"};
 
 // What the daemon knows beyond the state of the protocols.
 struct HostConditions {

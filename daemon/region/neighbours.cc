@@ -17,7 +17,6 @@ constexpr core::Duration kAskEvery = std::chrono::seconds(1);
 // is lost.
 constexpr core::Duration kAskFirstEvery = std::chrono::milliseconds(50);
 constexpr core::Duration kAskFirstFor = std::chrono::seconds(3);
-constexpr uint64_t kAnswerBytesMax = 1 << 20;
 
 bool SamePlaces(const std::vector<QueueGroup>& a, const std::vector<QueueGroup>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(),
@@ -29,48 +28,52 @@ bool SamePlaces(const std::vector<QueueGroup>& a, const std::vector<QueueGroup>&
 }  // namespace
 
 Neighbours::Neighbours(const core::ClusterConfig& config, core::Incarnation self)
-    : key_(core::SnapshotKey::FromSecret(config.secret)) {
-  const std::string& own = config.FindRegion(self)->name;
+    : config_(config),
+      region_(config.FindRegion(self)->name),
+      key_(core::SnapshotKey::FromSecret(config.secret)) {
   for (const core::RegionConfig& region : config.regions) {
-    if (region.incarnation == self) continue;
-    neighbours_[region.incarnation].gateway = config.SeenFrom(own, region.gateway);
+    if (region.incarnation != self) neighbours_.try_emplace(region.incarnation);
   }
 }
 
 core::Status Neighbours::Connect(core::Context& context) {
   for (auto& [region, neighbour] : neighbours_) {
-    ASSIGN_OR_RETURN(neighbour.socket,
-                     core::DealerSocket::Connect(
-                         context, neighbour.gateway, kAnswerBytesMax, core::WhenDown::kDrop,
-                         // It asks for all users here: no limit of one.
-                         NewSealedId(key_, SealedRole::kFront, core::RandomBits())));
+    RegionLinkOptions link = LinkBetween(config_, region_, *config_.FindRegion(region));
+    link.when_down = core::WhenDown::kDrop;
+    // It asks for all users here: no limit of one.
+    link.identity = NewSealedId(key_, SealedRole::kFront, core::RandomBits());
+    link.watch = [this](core::DealerSocket& socket, core::Reconnects& reconnects) {
+      if (poller_ != nullptr) WatchWith(poller_)(socket, reconnects);
+    };
+    ASSIGN_OR_RETURN(neighbour.link, RegionLink::Connect(context, std::move(link)));
   }
   return {};
 }
 
-void Neighbours::AddTo(core::Poller* poller) const {
-  for (const auto& [region, neighbour] : neighbours_) poller->Add(neighbour.socket->pollable());
+void Neighbours::AddTo(core::Poller* poller) {
+  poller_ = poller;
+  for (const auto& [region, neighbour] : neighbours_) neighbour.link->AddTo(poller);
 }
 
 std::vector<Neighbours::News> Neighbours::Turn(core::Instant now) {
   std::vector<News> news;
-  core::Frames frames;
+  core::SharedBytes bytes;
   if (!begun_) begun_ = now;
   for (auto& [region, neighbour] : neighbours_) {
-    while (neighbour.socket->Receive(&frames)) {
-      if (frames.size() != 1) continue;
-      core::Result<Response> response = DecodeResponse(frames[0].view());
+    while (neighbour.link->Receive(&bytes)) {
+      core::Result<Response> response = DecodeResponse(bytes.view());
       if (!response.ok() || !Take(now, *response, &neighbour)) continue;
       news.push_back({region, neighbour.groups});
     }
+    neighbour.link->Turn();  // What is lost is asked again within a second.
   }
   if (now < ask_at_) return news;
   ++asked_;
   bool all_known = true;
   for (auto& [region, neighbour] : neighbours_) {
-    neighbour.socket->Send({core::SharedBytes(EncodeRequest(asked_, QueueGroupsRequest{}))});
+    neighbour.link->Send(core::SharedBytes(EncodeRequest(asked_, QueueGroupsRequest{})));
     if (neighbour.has_reported) continue;
-    neighbour.socket->Send({core::SharedBytes(EncodeRequest(asked_, StatusRequest{}))});
+    neighbour.link->Send(core::SharedBytes(EncodeRequest(asked_, StatusRequest{})));
     all_known = false;
   }
   ask_at_ = now + (all_known || now - *begun_ > kAskFirstFor ? kAskEvery : kAskFirstEvery);
@@ -79,8 +82,8 @@ std::vector<Neighbours::News> Neighbours::Turn(core::Instant now) {
 
 // An id is its question's number, too: the others never come so far.
 void Neighbours::Inquire(core::Incarnation region, core::Uin uin) {
-  neighbours_.at(region).socket->Send(
-      {core::SharedBytes(EncodeRequest(uin.value(), ShowRequest{uin}))});
+  neighbours_.at(region).link->Send(
+      core::SharedBytes(EncodeRequest(uin.value(), ShowRequest{uin})));
 }
 
 // Whether its groups are others than before.

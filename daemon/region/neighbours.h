@@ -18,6 +18,7 @@
 #include "core/messaging/values/snapshot.h"
 #include "core/net/socket.h"
 #include "core/time.h"
+#include "router/client/region_link.h"
 #include "router/wire/views.h"
 
 namespace homeport::router {
@@ -31,9 +32,11 @@ class Neighbours {
     std::vector<QueueGroup> groups;
   };
 
+  // `config` outlives it.
   Neighbours(const core::ClusterConfig& config, core::Incarnation self);
   core::Status Connect(core::Context& context);
-  void AddTo(core::Poller* poller) const;
+  // Sockets that are opened later are added to the same poller.
+  void AddTo(core::Poller* poller);
   // Asks those that it is time to ask. Those whose groups are others than before.
   std::vector<News> Turn(core::Instant now);
   // Of those that have answered for the first time since the last call.
@@ -51,15 +54,17 @@ class Neighbours {
 
  private:
   struct Neighbour {
-    std::string gateway;
-    std::unique_ptr<core::DealerSocket> socket;
+    std::unique_ptr<RegionLink> link;
     std::vector<QueueGroup> groups;  // as it said last
     uint64_t heard = 0;              // number of the question that was to
     std::optional<core::Instant> heard_at = {};
     bool has_reported = false;
   };
   bool Take(core::Instant now, Response& response, Neighbour* neighbour);
+  const core::ClusterConfig& config_;
+  const std::string region_;
   const core::SnapshotKey key_;
+  core::Poller* poller_ = nullptr;
   std::map<core::Incarnation, Neighbour> neighbours_;
   core::Instant ask_at_{};
   uint64_t asked_ = 0;

@@ -8,6 +8,8 @@
 #include "daemon/coordination/region_coordination.h"
 #include "daemon/region/region_host.h"
 #include "quorum_queue/server/identity.h"
+#include "replicator/node/region_record.h"
+#include "replicator/relay_streams/relay_record.h"
 
 namespace homeport::router {
 
@@ -32,6 +34,23 @@ quorum_queue::Identity IdentityOf(const core::ClusterConfig& config,
   identity.incarnation = region.incarnation;
   identity.shards = config.shards;
   return identity;
+}
+
+// A node keeps a copy of the region's record, which may be out of date if the node is down.
+std::optional<quorum_queue::GrantRecord> GrantsOnThisMachine(const core::ClusterConfig& config,
+                                                             const core::RegionConfig& region) {
+  const auto store = quorum_queue::LocalGrantStore::Open(GrantsFile(config.DirectoryOf(region)),
+                                                         region.incarnation);
+  if (store.ok())
+    return quorum_queue::GrantRecord{region.incarnation, 0, (*store)->last_group(),
+                                     (*store)->groups()};
+  std::optional<replicator::RegionRecord> newest;
+  for (const core::NodeConfig& node : region.nodes) {
+    const auto bytes = core::ReadFile(config.DirectoryOf(region, node) + '/' + kRecordFile);
+    const auto record = bytes.ok() ? replicator::DecodeRegionRecord(*bytes) : bytes.status();
+    if (record.ok() && (!newest || record->version > newest->version)) newest = *record;
+  }
+  return newest ? std::optional(newest->grants) : std::nullopt;
 }
 
 }  // namespace
@@ -89,6 +108,9 @@ quorum_queue::QueueKeeperOptions KeeperOptionsOf(const core::ClusterConfig& conf
   for (uint16_t shard = 0; shard < config.shards; ++shard) {
     options.streams.emplace_back(region.incarnation, core::ShardId(shard));
   }
+  for (uint16_t shard = 0; shard < config.shards && !region.nodes.empty(); ++shard) {
+    options.streams.push_back(replicator::RelayStreamOf(region.incarnation, core::ShardId(shard)));
+  }
   options.regrouper.cluster = config.cluster;
   options.regrouper.incarnation = region.incarnation;
   options.lives = std::make_shared<quorum_queue::LocalLifeStore>(
@@ -98,11 +120,10 @@ quorum_queue::QueueKeeperOptions KeeperOptionsOf(const core::ClusterConfig& conf
 
 GroupStanding StandingOf(const core::ClusterConfig& config, const core::RegionConfig& region,
                          quorum_queue::GroupId group) {
-  const auto store = quorum_queue::LocalGrantStore::Open(GrantsFile(config.DirectoryOf(region)),
-                                                         region.incarnation);
-  if (!store.ok()) return GroupStanding::kUnknown;
-  if (group > (*store)->last_group()) return GroupStanding::kNew;
-  const std::vector<quorum_queue::Group>& groups = (*store)->groups();
+  const auto grants = GrantsOnThisMachine(config, region);
+  if (!grants) return GroupStanding::kUnknown;
+  if (group > grants->last_group) return GroupStanding::kNew;
+  const std::vector<quorum_queue::Group>& groups = grants->groups;
   const bool is_member =
       std::any_of(groups.begin(), groups.end(), [&](const auto& one) { return one.id == group; });
   return is_member ? GroupStanding::kMember : GroupStanding::kRetired;

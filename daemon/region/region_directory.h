@@ -21,6 +21,9 @@
 
 namespace homeport::router {
 
+// In a node's directory: the last record of the region that the node has seen.
+inline constexpr char kRecordFile[] = "RECORD";
+
 struct RegionDirectory {
   std::string dir;
   std::unique_ptr<core::DirectoryLock> lock;

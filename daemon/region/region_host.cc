@@ -16,34 +16,12 @@
 #include "core/io/files.h"
 #include "core/io/log.h"
 #include "core/io/socket_address.h"
-#include "core/io/wakeup.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
-#include "core/net/zmtp_router.h"
-#include "core/os/http.h"
-#include "core/store/buffered_store.h"
-#include "daemon/bootstrap/snapshot_lender.h"
-#include "daemon/coordination/region_fence.h"
-#include "daemon/coordination/region_ids.h"
-#include "daemon/coordination/region_takeovers.h"
-#include "daemon/health/pulse.h"
-#include "daemon/health/region_problems.h"
-#include "daemon/region/known_elsewhere.h"
-#include "daemon/region/region_directory.h"
-#include "daemon/region/region_groups.h"
-#include "daemon/region/region_metrics.h"
-#include "daemon/region/region_queues.h"
-#include "daemon/region/region_watch.h"
-#include "daemon/region/relay_fetcher.h"
-#include "daemon/region/shard_digester.h"
-#include "daemon/region/store_flusher.h"
-#include "quorum_queue/keeper/queue_keeper.h"
-#include "replicator/region.h"
+#include "daemon/region/host_loop.h"
 #include "router/directory/region_states.h"
 #include "router/front/client_listener.h"
-#include "router/front/http_front.h"
 #include "router/gateway/dead_regions.h"
-#include "router/gateway/gateway.h"
 #include "router/wire/client_peers.h"
 #include "router/wire/sealed_identity.h"
 #include "router/wire/wire.h"
@@ -72,57 +50,6 @@ constexpr Duration kStopLookedAtEvery = std::chrono::milliseconds(50);
 constexpr Duration kPublishEvery = std::chrono::seconds(1);
 // The region chooses when commits are announced: its writers add no wait of their own.
 constexpr Duration kAnnounceAfter = std::chrono::microseconds(0);
-
-// How the flush under way ended, left by the flusher's thread for the loop.
-enum class FlushEnd : uint8_t { kNone, kOk, kFailed };
-
-class RegionInDirectory : public RegionView {
- public:
-  RegionInDirectory(const replicator::Region* region, const RegionGroups* groups,
-                    const RegionQueues* queues, const RegionFence* fence,
-                    std::function<HostConditions()> conditions)
-      : region_(region),
-        groups_(groups),
-        queues_(queues),
-        fence_(fence),
-        conditions_(std::move(conditions)) {}
-  bool ready() const override { return region_->ready(); }
-  replicator::RegionStatus Status() const override { return region_->Status(); }
-  router::QueueGroups QueueGroups() const override { return groups_->view(); }
-  Duration SilenceOf(Incarnation region, Instant now) const override {
-    return queues_->SilenceOf(region, now);
-  }
-  core::Status AcceptsWrites() const override { return fence_->AcceptsWrites(); }
-  std::vector<RegionReport::Problem> Problems(
-      const replicator::RegionStatus& status) const override {
-    return ProblemsOf(status, conditions_());
-  }
-
- private:
-  const replicator::Region* region_;
-  const RegionGroups* groups_;
-  const RegionQueues* queues_;
-  const RegionFence* fence_;
-  const std::function<HostConditions()> conditions_;
-};
-
-replicator::RegionOptions OptionsOf(const core::ClusterConfig& config, Incarnation self) {
-  replicator::RegionOptions options;
-  options.self = self;
-  options.shards = config.shards;
-  for (const core::RegionConfig& region : config.regions) {
-    options.regions.push_back(region.incarnation);
-    options.replicas[region.incarnation] = replicator::RegionReplicas(ConfiguredGroups(region));
-  }
-  options.session_base = core::RandomBits() >> 1;  // sessions count up from here
-  options.flush_every = std::chrono::seconds(config.flush_seconds);
-  options.linger_max = std::chrono::milliseconds(config.linger_ms);
-  options.messaging = config.messaging;
-  options.writer.announce_after = kAnnounceAfter;
-  options.retention_bytes = config.retention_bytes;
-  options.retention_time = std::chrono::hours(config.retention_hours);
-  return options;
-}
 
 GatewayOptions GatewayOptionsOf(const core::ClusterConfig& config, const std::string& region) {
   GatewayOptions options;
@@ -169,116 +96,32 @@ bool AppendsAreBusy(const replicator::RegionStatus& status) {
   });
 }
 
-class RegionHostImpl final : public RegionHost {
- public:
-  RegionHostImpl(core::Context& context, const RegionHostOptions& options,
-                 std::unique_ptr<core::Wakeup> wakeup, RegionDirectory directory,
-                 std::unique_ptr<RegionFence> fence, std::unique_ptr<RegionTakeovers> takeovers);
-  Status Connect(core::Context& context);
-  Status StartFront(core::Context& context);
-  Status StartKeeper(core::Context& context);
-  Status Run(const std::atomic<bool>& stop) override;
-  const std::string& gateway() const override { return clients_->endpoint(); }
-  const std::string& http() const override { return http_->address(); }
-  std::string api() const override { return front_ ? front_->address() : ""; }
+}  // namespace
 
- private:
-  void Turn(Instant now);
-  void Wait();
-  void ReceiveRequests(Instant now);
-  void TakeWork(Instant now);
-  void ReceiveAnswers(Instant now);
-  void TakeFromRelay(Instant now);
-  void TakeFlushed(Instant now);
-  void TakeDigests(Instant now);
-  void SendSnapshots();
-  void TakeKeeperNews(Instant now);
-  void TakeNeighbourNews(Instant now);
-  void CheckMayGoOn();
-  void TakeTakeoverNews(Instant now);
-  uint64_t HighestId() const;
-  void KeepRecordOf(Instant now, const core::TakeoverState& state);
-  void KeepCounted(Instant now);
-  void Take(Instant now, quorum_queue::Regrouped& news);
-  void Take(Instant now, quorum_queue::OrderDone& news);
-  void WaitForAll();
-  void Step(Instant now, replicator::RegionEvent event);
-  void CarryOut();
-  void Do(replicator::SendToQueue& effect);
-  void Do(replicator::RelayAppend& effect);
-  void Do(replicator::LoadRelay& effect);
-  void Do(replicator::FlushStore& effect);
-  void Do(replicator::ReleaseRelay& effect);
-  void Do(replicator::AnswerTakeover& effect);
-  void Do(replicator::ConfirmTakeover& effect);
-  void Do(replicator::FetchRelay& effect);
-  void Do(replicator::Done& effect);
-  void Do(replicator::News& effect);
-  void Do(replicator::MustStop& effect);
-  void Do(replicator::Note& effect);
-  bool DrainRows();
-  void BeginDigests();
-  void SendReplies();
-  HostConditions Conditions() const;
-  void Publish(Instant now);
+replicator::RegionOptions RegionOptionsOf(const core::ClusterConfig& config, Incarnation self) {
+  replicator::RegionOptions options;
+  options.self = self;
+  options.shards = config.shards;
+  for (const core::RegionConfig& region : config.regions) {
+    options.regions.push_back(region.incarnation);
+    options.replicas[region.incarnation] = replicator::RegionReplicas(ConfiguredGroups(region));
+  }
+  options.session_base = core::RandomBits() >> 1;  // sessions count up from here
+  options.flush_every = std::chrono::seconds(config.flush_seconds);
+  options.linger_max = std::chrono::milliseconds(config.linger_ms);
+  options.messaging = config.messaging;
+  options.writer.announce_after = kAnnounceAfter;
+  options.retention_bytes = config.retention_bytes;
+  options.retention_time = std::chrono::hours(config.retention_hours);
+  return options;
+}
 
-  const core::ClusterConfig config_;
-  const core::RegionConfig self_;
-  const Instant started_ = SteadyNow();
-  const std::shared_ptr<prometheus::Registry> registry_ = std::make_shared<prometheus::Registry>();
-  RegionMetrics metrics_;
-  const std::unique_ptr<core::Wakeup> wakeup_;  // outlives the relay log's thread
-  RegionDirectory directory_;
-  core::BackgroundJob row_writer_;
-  core::BufferedStore rows_;  // of directory_.store, which other threads read
-  std::atomic<FlushEnd> flush_end_ = FlushEnd::kNone;
-  StoreFlusher flusher_;
-  ShardDigester digester_;
-  SnapshotLender lender_;
-  replicator::Region region_;
-  RegionGroups groups_;
-  const std::unique_ptr<RegionFence> fence_;
-  const std::unique_ptr<RegionTakeovers> takeovers_;
-  uint32_t takeovers_known_;
-  std::deque<std::future<core::JournalRecord>> records_;  // of takeovers: their users are counted
-  RegionIds ids_;
-  RelayFetcher fetcher_;
-  // Who asked for what the relay log reads, in order; nullopt: the region itself.
-  std::deque<std::optional<replicator::Ticket>> relay_askers_;
-  RegionInDirectory view_;
-  Gateway gateway_;
-  RegionWatch watch_;
-  RegionQueues queues_;
-  KnownElsewhere known_elsewhere_;
-  std::atomic<bool> keeper_has_news_ = false;
-  std::unique_ptr<core::ZmtpRouter> clients_;
-  std::unique_ptr<quorum_queue::QueueKeeper> keeper_;
-  const core::SnapshotKey front_key_;
-  core::Poller poller_;
-  Pulse pulse_;
-
-  bool store_refuses_ = false;
-  Status drained_;                                     // The result of the last DrainRows.
-  std::vector<GatewayOutput::Digest> digests_wanted_;  // not begun yet
-  std::vector<replicator::RegionEffect> effects_;
-  GatewayOutput output_;
-  uint64_t relay_persisted_ = 0;
-  uint64_t acknowledged_ = 0;
-  Instant next_publish_;
-  Status why_stop_;
-  std::unique_ptr<HttpFront> front_;        // its thread counts in registry_
-  std::unique_ptr<core::HttpServer> http_;  // last: its thread asks pulse_ and registry_
-};
-
-RegionHostImpl::RegionHostImpl(core::Context& context, const RegionHostOptions& options,
-                               std::unique_ptr<core::Wakeup> wakeup, RegionDirectory directory,
-                               std::unique_ptr<RegionFence> fence,
-                               std::unique_ptr<RegionTakeovers> takeovers)
-    : config_(options.config),
-      self_(*config_.FindRegion(options.region)),
+HostLoop::HostLoop(core::Context& context, HostParts parts)
+    : config_(std::move(parts.config)),
+      self_(*config_.FindRegion(parts.region)),
       metrics_(registry_, config_, self_),
-      wakeup_(std::move(wakeup)),
-      directory_(std::move(directory)),
+      wakeup_(std::move(parts.wakeup)),
+      directory_(std::move(parts.directory)),
       rows_(directory_.store.get(), BufferOptionsOf(directory_.store.get(), &row_writer_)),
       flusher_(directory_.store.get(),
                [this](double seconds, bool ok) {
@@ -288,28 +131,24 @@ RegionHostImpl::RegionHostImpl(core::Context& context, const RegionHostOptions& 
                }),
       digester_(directory_.store.get(), [this] { wakeup_->Wake(); }),
       lender_(directory_.store.get(), directory_.dir + "/snapshots", [this] { wakeup_->Wake(); }),
-      region_(OptionsOf(config_, self_.incarnation), &rows_, std::move(directory_.grants),
-              directory_.relay->ends_at_open()),
       groups_(&self_),
-      fence_(std::move(fence)),
-      takeovers_(std::move(takeovers)),
+      fence_(std::move(parts.fence)),
+      takeovers_(std::move(parts.takeovers)),
       takeovers_known_(core::LoadTakeovers(rows_).count()),
       ids_(context, &config_, self_.incarnation, directory_.ids),
       fetcher_(context, &config_, self_.incarnation),
-      view_(&region_, &groups_, &queues_, fence_.get(), [this] { return Conditions(); }),
+      view_(this),
       gateway_(GatewayOptionsOf(config_, self_.name), &rows_, &view_),
       watch_(config_, self_.incarnation, started_),
       queues_(&config_, self_.incarnation),
       known_elsewhere_(self_.incarnation, self_.name),
       front_key_(core::SnapshotKey::FromSecret(config_.secret)) {}
 
-Status RegionHostImpl::Connect(core::Context& context) {
-  ASSIGN_OR_RETURN(clients_, ListenForClients(self_.ListenGateway()));
+Status HostLoop::Listen(core::Context& context, uint64_t message_bytes_max) {
+  ASSIGN_OR_RETURN(clients_, ListenForClients(self_.ListenGateway(), message_bytes_max));
   RETURN_IF_ERROR(queues_.Connect(context, directory_.keeper_grant.groups));
   RETURN_IF_ERROR(StartFront(context));
-  RETURN_IF_ERROR(groups_.Begin(directory_.keeper_grant, directory_.grant_store->last_group()));
   WaitForAll();
-  RETURN_IF_ERROR(StartKeeper(context));
   ASSIGN_OR_RETURN(http_, core::HttpServer::Start(
                               self_.ListenHttp(), registry_, [this] { return pulse_.Healthy(); },
                               [this] { return pulse_.Ready(); },
@@ -322,11 +161,11 @@ Status RegionHostImpl::Connect(core::Context& context) {
                                    {"http", http_->address()},
                                    {"api", api()},
                                    {"dir", directory_.dir},
-                                   {"relay_bytes", std::to_string(directory_.relay->bytes())}});
+                                   {"relay_bytes", std::to_string(RelayBytes())}});
   return {};
 }
 
-Status RegionHostImpl::StartFront(core::Context& context) {
+Status HostLoop::StartFront(core::Context& context) {
   if (self_.ListenApi().empty()) return {};
   HttpFrontOptions options;
   options.config = config_;
@@ -339,8 +178,7 @@ Status RegionHostImpl::StartFront(core::Context& context) {
   return {};
 }
 
-void RegionHostImpl::WaitForAll() {
-  poller_ = core::Poller();
+void HostLoop::WaitForAll() {
   poller_.Add(clients_->pollable());
   poller_.AddFd(wakeup_->fd());
   for (const auto& fd : {fence_->fd(), takeovers_->fd()}) {
@@ -350,30 +188,17 @@ void RegionHostImpl::WaitForAll() {
   queues_.AddTo(&poller_);
 }
 
-Status RegionHostImpl::StartKeeper(core::Context& context) {
-  quorum_queue::QueueKeeperOptions options = KeeperOptionsOf(config_, self_);
-  options.grant = directory_.keeper_grant;
-  // From here on it is the keeper's alone.
-  options.grants = directory_.grant_store.get();
-  options.on_news = [this] {
-    keeper_has_news_ = true;
-    wakeup_->Wake();
-  };
-  options.registry = registry_;
-  ASSIGN_OR_RETURN(keeper_, quorum_queue::QueueKeeper::Start(context, std::move(options)));
-  return {};
-}
-
 // ---- the loop
 
-Status RegionHostImpl::Run(const std::atomic<bool>& stop) {
+Status HostLoop::Run(const std::atomic<bool>& stop) {
   pulse_.Turned(SteadyNow());
   Step(SteadyNow(), replicator::UseIds{directory_.ids});
-  while (!stop && why_stop_.ok()) {
+  while (why_stop_.ok() && !(stop && MayEnd(SteadyNow()))) {
     const Instant now = SteadyNow();
     Turn(now);
     const Instant end = SteadyNow();
     metrics_.ObserveTurn(end - now);
+    busy_ += end - now;
     pulse_.Turned(end);
     if (end >= next_publish_) Publish(end);
     if (why_stop_.ok()) Wait();
@@ -388,8 +213,9 @@ Status RegionHostImpl::Run(const std::atomic<bool>& stop) {
   return why_stop_;
 }
 
-void RegionHostImpl::Turn(Instant now) {
-  fence_->Turn();
+void HostLoop::Turn(Instant now) {
+  wakeup_->Drain();
+  BeginTurn(now);
   TakeFromRelay(now);
   TakeFlushed(now);
   TakeDigests(now);
@@ -398,30 +224,30 @@ void RegionHostImpl::Turn(Instant now) {
   TakeNeighbourNews(now);
   TakeTakeoverNews(now);
   if (const auto ids = ids_.Turn(now)) Step(now, replicator::UseIds{*ids});
-  if (auto grant = groups_.TakeDue(now)) Step(now, replicator::Regrant{std::move(*grant)});
   ReceiveAnswers(now);
   ReceiveRequests(now);
-  if (const auto due = region_.NextDeadline(); due && *due <= now) {
+  if (const auto due = NextDeadline(); due && *due <= now) {
     Step(now, replicator::RegionTick{});
   }
   Step(now, replicator::EndOfTurn{core::WallNow()});
   CarryOut();
-  if (known_elsewhere_.IsDue()) CheckMayGoOn();
+  if (known_elsewhere_.IsDue()) CheckMayGoOn(now);
   if (const auto due = gateway_.NextDeadline(); due && *due <= now) gateway_.Tick(now, &output_);
   // What was held for a user who has arrived: nobody may ask anything for a long time.
-  while (!output_.commands.empty() || !output_.inquiries.empty()) {
+  for (Route(now); !output_.commands.empty() || !output_.inquiries.empty(); Route(now)) {
     TakeWork(now);
     Step(now, replicator::EndOfTurn{core::WallNow()});
     CarryOut();
   }
+  TakeWork(now);
   if (!store_refuses_) BeginDigests();
   SendReplies();
 }
 
-void RegionHostImpl::Wait() {
+void HostLoop::Wait() {
   const Instant now = SteadyNow();
   Instant until = std::min({now + kStopLookedAtEvery, next_publish_, queues_.NextDeadline()});
-  for (const auto& due : {region_.NextDeadline(), gateway_.NextDeadline(),
+  for (const auto& due : {NextDeadline(), NextWakeUp(), gateway_.NextDeadline(),
                           takeovers_->NextDeadline(), fetcher_.NextDeadline()}) {
     if (due) until = std::min(until, *due);
   }
@@ -430,11 +256,7 @@ void RegionHostImpl::Wait() {
   poller_.Wait(std::max<int64_t>(0, wait));
 }
 
-void RegionHostImpl::Step(Instant now, replicator::RegionEvent event) {
-  region_.Step(now, std::move(event), &effects_);
-}
-
-void RegionHostImpl::ReceiveRequests(Instant now) {
+void HostLoop::ReceiveRequests(Instant now) {
   core::PeerId id;
   core::Frames frames;
   const uint64_t reply_bytes_max = gateway_.stats().reply_bytes + kReplyBytesPerTurn;
@@ -444,18 +266,16 @@ void RegionHostImpl::ReceiveRequests(Instant now) {
     const std::optional<ClientPeer> peer = ClientPeerOf(id);
     if (frames.size() == 2 && frames[0].view() == kSnapshotFrame) {
       const bool may_ask = peer && IsSealed(front_key_, SealedRole::kOperator, *peer);
-      if (may_ask && DrainRows()) lender_.Ask(id, frames[1].view());
+      if (may_ask && MayLend(frames[1].view()) && DrainRows()) lender_.Ask(id, frames[1].view());
       continue;
     }
-    // A request is one frame; anything else is as malformed as no bytes at all.
-    const bool sane = peer && frames.size() == 1;
-    gateway_.Receive(now, peer.value_or(ClientPeer()), sane ? frames[0].view() : "", &output_);
+    Receive(now, id, &frames);
     TakeWork(now);
   }
 }
 
 // So that other threads see what this one does. False when the disk cannot take it now.
-bool RegionHostImpl::DrainRows() {
+bool HostLoop::DrainRows() {
   const Status drained = drained_ = rows_.Drain();
   if (drained.ok() != store_refuses_) return drained.ok();
   store_refuses_ = !drained.ok();
@@ -464,22 +284,19 @@ bool RegionHostImpl::DrainRows() {
   return drained.ok();
 }
 
-void RegionHostImpl::BeginDigests() {
+void HostLoop::BeginDigests() {
   if (digests_wanted_.empty() || !DrainRows()) return;
   for (const GatewayOutput::Digest& wanted : digests_wanted_) digester_.Add(wanted);
   digests_wanted_.clear();
 }
 
 // What the gateway wants done.
-void RegionHostImpl::TakeWork(Instant now) {
+void HostLoop::TakeWork(Instant now) {
   for (replicator::Execute& command : output_.commands) Step(now, std::move(command));
   output_.commands.clear();
   digests_wanted_.insert(digests_wanted_.end(), output_.digests.begin(), output_.digests.end());
   output_.digests.clear();
-  for (const GatewayOutput::RelayRead& wanted : output_.relay_reads) {
-    relay_askers_.emplace_back(wanted.ticket);
-    directory_.relay->Load(wanted.stream, wanted.from, kRelayLoadBytes);
-  }
+  for (const GatewayOutput::RelayRead& wanted : output_.relay_reads) ReadRelay(now, wanted);
   output_.relay_reads.clear();
   for (const auto& [region, uin] : output_.inquiries) queues_.Inquire(region, uin);
   output_.inquiries.clear();
@@ -489,15 +306,20 @@ void RegionHostImpl::TakeWork(Instant now) {
   output_.orders.clear();
 }
 
-void RegionHostImpl::ReceiveAnswers(Instant now) {
+void HostLoop::ReceiveAnswers(Instant now) {
   queues_.Receive([&](replicator::QueueAnswer answer) {
     watch_.Heard(now, answer.region, answer.replica);
     Step(now, std::move(answer));
   });
 }
 
-void RegionHostImpl::TakeFromRelay(Instant now) {
-  wakeup_->Drain();
+void HostLoop::ReadRelay(Instant, const GatewayOutput::RelayRead& wanted) {
+  relay_askers_.emplace_back(wanted.ticket);
+  directory_.relay->Load(wanted.stream, wanted.from, kRelayLoadBytes);
+}
+
+void HostLoop::TakeFromRelay(Instant now) {
+  if (directory_.relay == nullptr) return;
   for (replicator::RelayLoad& load : directory_.relay->TakeLoaded()) {
     const std::optional<replicator::Ticket> asker = relay_askers_.front();
     relay_askers_.pop_front();
@@ -515,20 +337,20 @@ void RegionHostImpl::TakeFromRelay(Instant now) {
   Step(now, replicator::RelayPersisted{persisted});
 }
 
-void RegionHostImpl::TakeFlushed(Instant now) {
+void HostLoop::TakeFlushed(Instant now) {
   const FlushEnd end = flush_end_.exchange(FlushEnd::kNone);
   if (end == FlushEnd::kNone) return;
   Step(now, replicator::StoreFlushed{end == FlushEnd::kOk});
 }
 
-void RegionHostImpl::TakeDigests(Instant now) {
+void HostLoop::TakeDigests(Instant now) {
   for (ShardDigester::Digested& digested : digester_.Take()) {
     gateway_.OnDigest(now, digested.ticket, std::move(digested.tables), &output_);
   }
 }
 
 // What a region cannot take now it asks for again.
-void RegionHostImpl::SendSnapshots() {
+void HostLoop::SendSnapshots() {
   for (SnapshotLender::Reply& reply : lender_.Take()) {
     clients_->Send(reply.peer, {core::SharedBytes(std::move(reply.bytes))}, kClientQueueBytesMax);
   }
@@ -536,37 +358,34 @@ void RegionHostImpl::SendSnapshots() {
 
 // ---- groups of the queue
 
-void RegionHostImpl::TakeKeeperNews(Instant now) {
+void HostLoop::TakeKeeperNews(Instant now) {
   if (!keeper_has_news_.exchange(false)) return;
   for (quorum_queue::KeeperNews& news : keeper_->TakeNews()) {
     std::visit([&](auto& one) { Take(now, one); }, news);
   }
 }
 
-void RegionHostImpl::Take(Instant now, quorum_queue::Regrouped& news) {
-  Status set = groups_.Changed(now, std::move(news));
-  if (set.ok()) set = queues_.SetOwn(groups_.endpoints());
-  if (!set.ok() && why_stop_.ok()) why_stop_ = set;
-}
-
-void RegionHostImpl::Take(Instant now, quorum_queue::OrderDone& news) {
+void HostLoop::Take(Instant now, quorum_queue::OrderDone& news) {
   gateway_.OnOrderDone(now, news, &output_);
 }
 
-void RegionHostImpl::TakeNeighbourNews(Instant now) {
+void HostLoop::TakeNeighbourNews(Instant now) {
   auto changed = queues_.FindChanged(now);
-  for (const RegionReport& report : queues_.TakeReports()) known_elsewhere_.Take(report);
+  for (const RegionReport& report : queues_.TakeReports()) {
+    known_elsewhere_.Take(report);
+    ++neighbour_reports_;
+  }
   for (const auto& [uin, is_nobody] : queues_.TakeWords()) {
     gateway_.OnWord(now, uin, is_nobody, &output_);
   }
   for (replicator::ReplicasChanged& one : changed) Step(now, std::move(one));
 }
 
-void RegionHostImpl::CheckMayGoOn() {
-  const Status found = known_elsewhere_.Check(region_.Status());
+void HostLoop::StopIfKnownElsewhere(const replicator::RegionStatus& confirmed) {
+  const Status found = known_elsewhere_.Check(confirmed);
   if (found.ok()) return;
   // The next start would not find it out: it writes on until it has as much as the others.
-  const Status marked = MarkOver(directory_.dir, found.message());
+  const Status marked = MarkRegionOver(found.message());
   core::LogError("region_is_over", {{"region", self_.name},
                                     {"why", found.message()},
                                     {"marked", marked.ok() ? "yes" : marked.message()}});
@@ -576,12 +395,12 @@ void RegionHostImpl::CheckMayGoOn() {
 // How a takeover ended, by its heir: the operator's command may have ended before, and there may be
 // no operator. Who ordered it writes under the same id, and knows better what is missing: it has
 // asked everybody. One that was committed while the heir was down has none.
-void RegionHostImpl::KeepRecordOf(Instant now, const core::TakeoverState& state) {
+void HostLoop::KeepRecordOf(Instant now, const core::TakeoverState& state) {
   const core::Takeovers& committed = state.committed;
   const uint32_t before = std::exchange(takeovers_known_, committed.count());
   if (committed.count() <= before || state.attempt.has_value()) return;
   const core::Takeover& last = committed.all().back();
-  if (last.heir != self_.incarnation) return;
+  if (last.heir != self_.incarnation || !IsLeader()) return;
   core::JournalRecord record;
   record.id = takeovers_->order();
   record.kind = "failover";
@@ -592,7 +411,7 @@ void RegionHostImpl::KeepRecordOf(Instant now, const core::TakeoverState& state)
   record.state = core::JournalState::kDone;
   record.lines = JournalLinesOf(config_, last);
   if (record.by == kNobody) {
-    record.counts.push_back({"missing", MissingAfter(last, region_.Status())});
+    record.counts.push_back({"missing", MissingAfter(last, RegionStatus())});
   }
   gateway_.KeepRecord(now, record, &output_);
   DrainRows();
@@ -604,18 +423,18 @@ void RegionHostImpl::KeepRecordOf(Instant now, const core::TakeoverState& state)
   records_.push_back(std::async(std::launch::async, count));
 }
 
-void RegionHostImpl::KeepCounted(Instant now) {
+void HostLoop::KeepCounted(Instant now) {
   while (!records_.empty() && records_.front().wait_for(Duration(0)) == std::future_status::ready) {
     gateway_.KeepRecord(now, records_.front().get(), &output_);
     records_.pop_front();
   }
 }
 
-void RegionHostImpl::TakeTakeoverNews(Instant now) {
-  const auto missing = [this](core::Incarnation of) { return MissingOf(of, region_.Status()); };
-  if (auto state = takeovers_->Turn(now, rows_, missing)) {
+void HostLoop::TakeTakeoverNews(Instant now) {
+  const auto missing = [this](core::Incarnation of) { return MissingOf(of, RegionStatus()); };
+  if (auto state = takeovers_->Turn(now, rows_, missing, IsLeader())) {
     KeepRecordOf(now, *state);
-    Step(now, replicator::TakeoverStateKnown{std::move(*state)});
+    SeeTakeovers(now, std::move(*state));
   }
   if (auto refusal = takeovers_->TakeRefusal()) gateway_.KeepRecord(now, *refusal, &output_);
   KeepCounted(now);
@@ -624,7 +443,7 @@ void RegionHostImpl::TakeTakeoverNews(Instant now) {
 
 // ---- effects
 
-void RegionHostImpl::CarryOut() {
+void HostLoop::CarryOut() {
   // Some effects are answered at once, which makes more.
   while (!effects_.empty()) {
     std::vector<replicator::RegionEffect> effects = std::exchange(effects_, {});
@@ -635,65 +454,67 @@ void RegionHostImpl::CarryOut() {
   queues_.Flush(SteadyNow());
 }
 
-void RegionHostImpl::Do(replicator::SendToQueue& effect) {
+void HostLoop::Do(replicator::SendToQueue& effect) {
   if (queues_.Send(effect)) return;
   // Others are asked again anyway; a reader may wait for what another replica has.
   const auto* read = std::get_if<quorum_queue::Read>(&effect.request);
   if (read != nullptr) Step(SteadyNow(), quorum_queue::ReadNotSent{read->stream, read->session});
 }
-void RegionHostImpl::Do(replicator::RelayAppend& effect) {
+void HostLoop::Do(replicator::RelayAppend& effect) {
   directory_.relay->Append(effect.token, effect.stream, std::move(effect.run));
 }
-void RegionHostImpl::Do(replicator::LoadRelay& effect) {
+void HostLoop::Do(replicator::LoadRelay& effect) {
   relay_askers_.emplace_back();
   directory_.relay->Load(effect.stream, effect.from, kRelayLoadBytes);
 }
-void RegionHostImpl::Do(replicator::FlushStore&) {
+void HostLoop::Do(replicator::FlushStore&) {
   queues_.Flush(SteadyNow());  // what is to be sent must not wait for DrainRows
   if (DrainRows()) return flusher_.Flush();
   metrics_.ObserveFlush(0, false);
   flush_end_ = FlushEnd::kFailed;
   wakeup_->Wake();
 }
-void RegionHostImpl::Do(replicator::ReleaseRelay& effect) {
+void HostLoop::Do(replicator::ReleaseRelay& effect) {
   directory_.relay->Release(effect.stream, effect.through);
 }
-void RegionHostImpl::Do(replicator::AnswerTakeover& effect) {
+void HostLoop::Do(replicator::AnswerTakeover& effect) {
   takeovers_->Tell({effect.attempt, false, std::move(effect.positions)});
 }
-void RegionHostImpl::Do(replicator::ConfirmTakeover& effect) {
+void HostLoop::Do(replicator::ConfirmTakeover& effect) {
   takeovers_->Tell({effect.attempt, true, {}});
 }
-void RegionHostImpl::Do(replicator::FetchRelay& effect) {
-  if (fetcher_.Ask(SteadyNow(), effect)) WaitForAll();
+void HostLoop::Do(replicator::FetchRelay& effect) {
+  fetcher_.Ask(SteadyNow(), effect);
 }
-void RegionHostImpl::Do(replicator::Done& effect) {
+void HostLoop::Do(replicator::Done& effect) {
   if (effect.result.status.ok()) ++acknowledged_;
   gateway_.OnDone(SteadyNow(), effect, &output_);
 }
-void RegionHostImpl::Do(replicator::News& effect) {
+void HostLoop::Do(replicator::News& effect) {
   const Incarnation from = effect.stream.incarnation();
   if (from != self_.incarnation && effect.written_at.count() > 0) {
     metrics_.ObserveReplication(from, core::WallNow() - effect.written_at);
   }
   gateway_.OnNews(SteadyNow(), effect, &output_);
 }
-void RegionHostImpl::Do(replicator::MustStop& effect) {
+void HostLoop::Do(replicator::MustStop& effect) {
   if (why_stop_.ok()) why_stop_ = Status::Unavailable(effect.why);
 }
-void RegionHostImpl::Do(replicator::Note& effect) {
+void HostLoop::Do(replicator::Note& effect) {
   metrics_.CountNote(effect.kind);
   watch_.Noted(SteadyNow(), effect);
   if (effect.kind == "store_full") flusher_.SetFull(true);
   if (effect.kind == "store_ok") flusher_.SetFull(false);
 }
 
-void RegionHostImpl::SendReplies() {
+bool HostLoop::SendToClient(ClientPeer peer, core::SharedBytes bytes) {
+  const uint64_t bytes_max = IsFront(front_key_, peer) ? kFrontQueueBytesMax : kClientQueueBytesMax;
+  return clients_->Send(PeerIdOf(peer), {std::move(bytes)}, bytes_max);
+}
+
+void HostLoop::SendReplies() {
   for (GatewayOutput::Reply& reply : output_.replies) {
-    const uint64_t bytes_max =
-        IsFront(front_key_, reply.peer) ? kFrontQueueBytesMax : kClientQueueBytesMax;
-    core::Frames frames = {core::SharedBytes(std::move(reply.bytes))};
-    if (clients_->Send(PeerIdOf(reply.peer), std::move(frames), bytes_max)) continue;
+    if (SendToClient(reply.peer, core::SharedBytes(std::move(reply.bytes)))) continue;
     gateway_.ReplyRefused(reply.peer, reply.number);
   }
   clients_->Flush();
@@ -703,7 +524,7 @@ void RegionHostImpl::SendReplies() {
 }
 
 // Of all its shards, by what is applied.
-uint64_t RegionHostImpl::HighestId() const {
+uint64_t HostLoop::HighestId() const {
   uint64_t highest = 0;
   for (uint16_t shard = 0; shard < config_.shards; ++shard) {
     const core::StreamId stream(self_.incarnation, core::ShardId(shard));
@@ -714,12 +535,12 @@ uint64_t RegionHostImpl::HighestId() const {
 
 // ---- what others may know
 
-HostConditions RegionHostImpl::Conditions() const {
+HostConditions HostLoop::Conditions() const {
   return {drained_.ok() ? flusher_.failure() : drained_, fence_->AcceptsWrites(),
-          directory_.relay->stalled()};
+          directory_.relay != nullptr && directory_.relay->stalled()};
 }
 
-void RegionHostImpl::Publish(Instant now) {
+void HostLoop::Publish(Instant now) {
   next_publish_ = now + kPublishEvery;
   // The streams hold every acknowledged write, so the next start replays what the store lacks.
   if (const Status store = flusher_.failure(); store.code() == core::Code::kCorrupt) {
@@ -731,13 +552,13 @@ void RegionHostImpl::Publish(Instant now) {
   figures.now = now;
   figures.started = started_;
   figures.wall = core::WallNow();
-  figures.status = region_.Status();
+  figures.status = RegionStatus();
   EndAtCuts(core::LoadTakeovers(rows_), figures.now, &figures.status);
-  figures.ready = region_.ready();
+  figures.ready = IsReady(figures.status);
   figures.problems = view_.Problems(figures.status);
   figures.accepts_writes = !StopsWrites(figures.problems);
   figures.lease_left = fence_->lease_left();
-  figures.region = &region_.stats();
+  figures.region = &Stats();
   figures.gateway = &gateway_.stats();
   figures.commands_waiting = gateway_.commands_waiting();
   figures.long_polls = gateway_.long_polls();
@@ -746,48 +567,36 @@ void RegionHostImpl::Publish(Instant now) {
   figures.connections_malformed = clients_->malformed();
   figures.queue_sends_dropped = queues_.sends_dropped();
   figures.queue_malformed = queues_.malformed();
-  figures.relay_bytes = directory_.relay->bytes();
+  figures.relay_bytes = RelayBytes();
   figures.compaction_debt_bytes = directory_.store->CompactionDebtBytes();
   if (const auto free = core::DiskFreeBytes(directory_.dir); free.ok()) {
     figures.disk_free_bytes = *free;
   }
+  RegionReport nodes;
+  AddNodes(&nodes);
+  figures.nodes = std::move(nodes.nodes);
+  figures.problems.insert(figures.problems.end(), nodes.problems.begin(), nodes.problems.end());
   metrics_.Update(figures);
   keeper_->SetForeground(AppendsAreBusy(figures.status));
   watch_.Look(now, figures.status);
   groups_.Look(figures.status, keeper_->Status());
   const uint64_t highest_id = HighestId();
-  ids_.Look(now, highest_id);
+  if (IsLeader()) ids_.Look(now, highest_id);
   Step(now, replicator::UseIds{ids_.Above(highest_id)});
-  keeper_->SetWriters(OpenWritersOf(self_.incarnation, figures.status));
-  pulse_.Tell(ReadinessOf(figures.ready, figures.status, figures.problems));
+  pulse_.Tell(
+      Look(now, figures.status, ReadinessOf(figures.ready, figures.status, figures.problems)));
 }
 
-}  // namespace
-
-Result<std::unique_ptr<RegionHost>> RegionHost::Open(core::Context& context,
-                                                     RegionHostOptions options) {
-  options.config =
-      core::WithAdvertisedHosts(std::move(options.config), core::AddressOfThisMachine());
-  const core::RegionConfig* region = options.config.FindRegion(options.region);
-  if (region == nullptr) {
-    std::string known;
-    for (const core::RegionConfig& one : options.config.regions) {
-      known += (known.empty() ? "" : ", ") + one.name;
-    }
-    return Status::BadRequest(fmt::format("{} has no region {}; it has {}", options.config.file,
-                                          Quoted(options.region), known));
+Result<const core::RegionConfig*> PrepareConfig(RegionHostOptions* options) {
+  options->config =
+      core::WithAdvertisedHosts(std::move(options->config), core::AddressOfThisMachine());
+  if (const core::RegionConfig* region = options->config.FindRegion(options->region)) return region;
+  std::string known;
+  for (const core::RegionConfig& one : options->config.regions) {
+    known += (known.empty() ? "" : ", ") + one.name;
   }
-  auto wakeup = std::make_unique<core::Wakeup>();
-  ASSIGN_OR_RETURN(
-      RegionDirectory directory,
-      OpenRegionDirectory(context, options.config, *region, [raw = wakeup.get()] { raw->Wake(); }));
-  ASSIGN_OR_RETURN(auto fence, RegionFence::Open(context, options.config, *region));
-  ASSIGN_OR_RETURN(auto takeovers, RegionTakeovers::Open(context, options.config, *region));
-  auto host =
-      std::make_unique<RegionHostImpl>(context, options, std::move(wakeup), std::move(directory),
-                                       std::move(fence), std::move(takeovers));
-  RETURN_IF_ERROR(host->Connect(context));
-  return Result<std::unique_ptr<RegionHost>>(std::move(host));
+  return Status::BadRequest(fmt::format("{} has no region {}; it has {}", options->config.file,
+                                        Quoted(options->region), known));
 }
 
 }  // namespace homeport::router

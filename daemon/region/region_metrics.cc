@@ -223,6 +223,23 @@ void RegionMetrics::UpdateStreams(const RegionFigures& figures) {
   }
 }
 
+void RegionMetrics::UpdateNodes(const RegionFigures& figures) {
+  for (const RegionReport::Node& node : figures.nodes) nodes_.insert(node.number);
+  for (const uint8_t number : nodes_) {
+    const auto found = std::ranges::find(figures.nodes, number, &RegionReport::Node::number);
+    // A node that was removed is missed by nobody.
+    const bool is_removed = found == figures.nodes.end();
+    const RegionReport::Node node = is_removed ? RegionReport::Node() : *found;
+    const std::string label = std::to_string(number);
+    Set("node_down", "1 while this node does not hear that one.", !is_removed && !node.is_up,
+        "node", label);
+    Set("node_lag_entries", "Committed entries that the node has not applied.",
+        static_cast<double>(node.lag_entries), "node", label);
+    Set("node_primaries", "Shards whose primary the node is.",
+        static_cast<double>(node.primary_of.size()), "node", label);
+  }
+}
+
 void RegionMetrics::UpdateTotals(const RegionFigures& figures) {
   const replicator::RegionStats& region = *figures.region;
   RaiseTo("commands_total", "Commands executed.", region.commands);
@@ -293,6 +310,7 @@ void RegionMetrics::Update(const RegionFigures& figures) {
       static_cast<double>(figures.disk_free_bytes));
   UpdateShards(figures);
   UpdateStreams(figures);
+  UpdateNodes(figures);
   UpdateTotals(figures);
 }
 

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include <prometheus/counter.h>
@@ -46,6 +47,7 @@ struct RegionFigures {
   uint64_t relay_bytes = 0;
   uint64_t compaction_debt_bytes = 0;
   uint64_t disk_free_bytes = 0;
+  std::vector<RegionReport::Node> nodes;
 };
 
 class RegionMetrics {
@@ -73,6 +75,7 @@ class RegionMetrics {
   std::string RegionName(core::Incarnation incarnation) const;
   void UpdateShards(const RegionFigures& figures);
   void UpdateStreams(const RegionFigures& figures);
+  void UpdateNodes(const RegionFigures& figures);
   void UpdateTotals(const RegionFigures& figures);
 
   const std::shared_ptr<prometheus::Registry> registry_;
@@ -83,6 +86,7 @@ class RegionMetrics {
   std::map<std::string, prometheus::Gauge*> gauges_;  // by name and label value
   std::map<std::string, prometheus::Counter*> counters_;
   std::map<std::string, uint64_t> notes_;
+  std::set<uint8_t> nodes_;         // Those that have gauges.
   std::map<uint8_t, int> waiting_;  // shards, by replica; of all that were ever known
   std::map<core::Incarnation, prometheus::Histogram*> replication_seconds_;
   prometheus::Histogram* command_seconds_;

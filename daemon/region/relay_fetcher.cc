@@ -54,43 +54,44 @@ RelayFetcher::RelayFetcher(core::Context& context, const core::ClusterConfig* co
       self_(self),
       key_(core::SnapshotKey::FromSecret(config->secret)) {}
 
-bool RelayFetcher::Ask(Instant now, const replicator::FetchRelay& wanted) {
+void RelayFetcher::Ask(Instant now, const replicator::FetchRelay& wanted) {
   const uint64_t number = ++last_number_;
   questions_.emplace(number, Question{wanted, now + kAnswerTimeout});
   const core::RegionConfig* region = config_->FindRegion(wanted.at);
-  if (region == nullptr) return false;  // its time will be over
-  std::unique_ptr<core::DealerSocket>& socket = sockets_[wanted.at];
-  const bool is_new = socket == nullptr;
-  if (is_new) {
-    auto connected = core::DealerSocket::Connect(
-        context_, config_->SeenFrom(config_->FindRegion(self_)->name, region->gateway),
-        kResponseBytesMax, core::WhenDown::kQueue,
-        NewSealedId(key_, SealedRole::kOperator, core::RandomBits()));
+  if (region == nullptr) return;  // its time will be over
+  if (!links_.contains(wanted.at)) {
+    RegionLinkOptions link = LinkBetween(*config_, config_->FindRegion(self_)->name, *region);
+    link.identity = NewSealedId(key_, SealedRole::kOperator, core::RandomBits());
+    link.watch = [this](core::DealerSocket& socket, core::Reconnects& reconnects) {
+      if (poller_ != nullptr) WatchWith(poller_)(socket, reconnects);
+    };
+    auto connected = RegionLink::Connect(context_, std::move(link));
     if (!connected.ok()) {
       core::LogWarn("relay_not_asked",
                     {{"region", region->name}, {"why", connected.status().message()}});
-      return false;
+      return;
     }
-    socket = std::move(connected).value();
+    links_[wanted.at] = std::move(connected).value();
   }
-  socket->Send(
-      {core::SharedBytes(EncodeRequest(number, RelayEntriesRequest{wanted.stream, wanted.from}))});
-  return is_new;
+  Send(number, wanted);
 }
 
-void RelayFetcher::AddTo(core::Poller* poller) const {
-  for (const auto& [region, socket] : sockets_) {
-    if (socket != nullptr) poller->Add(socket->pollable());
-  }
+void RelayFetcher::Send(uint64_t number, const replicator::FetchRelay& wanted) {
+  links_.at(wanted.at)->Send(
+      core::SharedBytes(EncodeRequest(number, RelayEntriesRequest{wanted.stream, wanted.from})));
+}
+
+void RelayFetcher::AddTo(core::Poller* poller) {
+  poller_ = poller;
+  for (const auto& [region, link] : links_) link->AddTo(poller);
 }
 
 std::vector<RelayFetched> RelayFetcher::Take(Instant now) {
   std::vector<RelayFetched> fetched;
-  core::Frames frames;
-  for (const auto& [region, socket] : sockets_) {
-    while (socket != nullptr && socket->Receive(&frames)) {
-      if (frames.size() != 1) continue;
-      const Result<Response> response = DecodeResponse(frames[0].view());
+  core::SharedBytes bytes;
+  for (const auto& [region, link] : links_) {
+    while (link->Receive(&bytes)) {
+      const Result<Response> response = DecodeResponse(bytes.view());
       if (!response.ok()) continue;
       const auto question = questions_.find(response->number);
       if (question == questions_.end() || question->second.wanted.at != region) continue;
@@ -105,6 +106,10 @@ std::vector<RelayFetched> RelayFetcher::Take(Instant now) {
       } else {
         core::LogWarn("relay_entries_refused", {{"why", run.status().message()}});
       }
+    }
+    if (!link->Turn().is_rerouted) continue;
+    for (const auto& [number, question] : questions_) {
+      if (question.wanted.at == region) Send(number, question.wanted);
     }
   }
   while (!questions_.empty() && questions_.begin()->second.deadline <= now) {

@@ -15,6 +15,7 @@
 #include "core/net/socket.h"
 #include "core/time.h"
 #include "replicator/takeover_events.h"
+#include "router/client/region_link.h"
 
 namespace homeport::router {
 
@@ -23,9 +24,9 @@ class RelayFetcher {
   // `context` and `config` outlive it.
   RelayFetcher(core::Context& context, const core::ClusterConfig* config, core::Incarnation self);
 
-  // True: there is a new socket, so AddTo must be called for a new poller.
-  bool Ask(core::Instant now, const replicator::FetchRelay& wanted);
-  void AddTo(core::Poller* poller) const;
+  void Ask(core::Instant now, const replicator::FetchRelay& wanted);
+  // Sockets that are opened later are added to the same poller.
+  void AddTo(core::Poller* poller);
   std::vector<replicator::RelayFetched> Take(core::Instant now);
   std::optional<core::Instant> NextDeadline() const;
 
@@ -34,11 +35,14 @@ class RelayFetcher {
     replicator::FetchRelay wanted;
     core::Instant deadline;
   };
+  void Send(uint64_t number, const replicator::FetchRelay& wanted);
+
   core::Context& context_;
   const core::ClusterConfig* config_;
   const core::Incarnation self_;
   const core::SnapshotKey key_;
-  std::map<core::Incarnation, std::unique_ptr<core::DealerSocket>> sockets_;
+  std::map<core::Incarnation, std::unique_ptr<RegionLink>> links_;
+  core::Poller* poller_ = nullptr;
   std::map<uint64_t, Question> questions_;  // by number; their deadlines ascend with it
   uint64_t last_number_ = 0;
 };

@@ -82,14 +82,12 @@ Result<std::vector<qq::QueueClient::Endpoint>> ReplicasOfWriter(
 class TailHost {
  public:
   TailHost(core::Context& context, const core::ClusterConfig& config,
-           const core::RegionConfig& region)
-      : context_(context), config_(config), region_(region) {}
+           const core::RegionConfig& region, const TailSite& site)
+      : context_(context), config_(config), region_(region), site_(site), grants_(site.grants) {}
 
   Status Run(const std::string& why, const std::atomic<bool>& stop) {
-    ASSIGN_OR_RETURN(const auto lock, core::DirectoryLock::Take(config_.DirectoryOf(region_)));
     ASSIGN_OR_RETURN(auto client, coordination::OpenCoordination(context_, config_));
     store_ = std::make_unique<coordination::BlockingStore>(std::move(client));
-    ASSIGN_OR_RETURN(grants_, OpenGrants(*store_, config_, region_));
     ASSIGN_OR_RETURN(const auto http,
                      core::HttpServer::Start(
                          region_.ListenHttp(), registry_, [] { return core::Health{}; },
@@ -101,6 +99,7 @@ class TailHost {
     RETURN_IF_ERROR(StartKeeper());
     core::LogWarn("region_is_dead", {{"region", region_.name}, {"why", why}});
     while (!stop) {
+      if (site_.keep_on) RETURN_IF_ERROR(site_.keep_on());
       for (const qq::KeeperNews& news : keeper_->TakeNews()) {
         if (!std::holds_alternative<qq::Regrouped>(news)) continue;
         return Status::Unavailable("its groups have changed: its streams are closed anew");
@@ -125,7 +124,8 @@ class TailHost {
     }
     ASSIGN_OR_RETURN(const core::Takeover death, DeathOf(*store_, region_));
     Status said = restated_.GoOn(closed_.size(), [&](size_t shard, core::Restated part) {
-      return RestateIfTrimmed(context_, config_, closed_[shard], death, part, &restated_, stop);
+      return RestateIfTrimmed(context_, config_, site_.dir, closed_[shard], death, part, &restated_,
+                              stop);
     });
     if (!said.ok()) {  // a try may read all of the store
       restate_pause_ = std::min(2 * restate_pause_, kRestatePauseMax);
@@ -140,8 +140,10 @@ class TailHost {
   Status StartKeeper() {
     qq::QueueKeeperOptions options = KeeperOptionsOf(config_, region_);
     ASSIGN_OR_RETURN(options.grant, grants_->TakeGrant());
-    options.grants = grants_.get();
+    options.grants = grants_;
+    if (site_.lives != nullptr) options.lives = site_.lives;
     options.registry = registry_;
+    options.admitter.shares_store = site_.lives != nullptr;
     ASSIGN_OR_RETURN(keeper_, qq::QueueKeeper::Start(context_, std::move(options)));
     return {};
   }
@@ -152,7 +154,7 @@ class TailHost {
     ASSIGN_OR_RETURN(const std::vector<qq::Group> groups, grants_->Groups());
     ASSIGN_OR_RETURN(options.replicas, ReplicasOfWriter(region_, groups));
     options.open_within = kOpenWithin;
-    ASSIGN_OR_RETURN(auto writer, qq::QueueWriter::Open(context_, options, grants_.get()));
+    ASSIGN_OR_RETURN(auto writer, qq::QueueWriter::Open(context_, options, grants_));
     closed_.push_back({options.writer.stream, std::move(options.replicas), std::move(writer)});
     return {};
   }
@@ -160,8 +162,9 @@ class TailHost {
   core::Context& context_;
   const core::ClusterConfig& config_;
   const core::RegionConfig& region_;
+  const TailSite& site_;
   const std::shared_ptr<prometheus::Registry> registry_ = std::make_shared<prometheus::Registry>();
-  std::unique_ptr<qq::LocalGrantStore> grants_;  // outlives the keeper
+  qq::GrantStore* const grants_;
   std::unique_ptr<qq::QueueKeeper> keeper_;
   std::unique_ptr<coordination::BlockingStore> store_;
   std::vector<ClosedStream> closed_;        // by shard
@@ -177,7 +180,18 @@ class TailHost {
 Status ServeTail(core::Context& context, const core::ClusterConfig& config,
                  const core::RegionConfig& region, const std::string& why,
                  const std::atomic<bool>& stop) {
-  return TailHost(context, config, region).Run(why, stop);
+  const std::string dir = config.DirectoryOf(region);
+  ASSIGN_OR_RETURN(const auto lock, core::DirectoryLock::Take(dir));
+  ASSIGN_OR_RETURN(auto client, coordination::OpenCoordination(context, config));
+  coordination::BlockingStore store(std::move(client));
+  ASSIGN_OR_RETURN(const auto grants, OpenGrants(store, config, region));
+  return ServeTail(context, config, region, {dir, grants.get(), nullptr, nullptr}, why, stop);
+}
+
+Status ServeTail(core::Context& context, const core::ClusterConfig& config,
+                 const core::RegionConfig& region, const TailSite& site, const std::string& why,
+                 const std::atomic<bool>& stop) {
+  return TailHost(context, config, region, site).Run(why, stop);
 }
 
 }  // namespace homeport::router

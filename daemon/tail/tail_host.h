@@ -7,11 +7,15 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
+#include <memory>
 #include <string>
 
 #include "core/config/config.h"
 #include "core/net/socket.h"
 #include "core/status.h"
+#include "quorum_queue/keeper/life_store.h"
+#include "quorum_queue/protocol/grants.h"
 
 namespace homeport::router {
 
@@ -23,5 +27,17 @@ inline constexpr char kTailIsGivenOut[] = "its tail is given out";
 core::Status ServeTail(core::Context& context, const core::ClusterConfig& config,
                        const core::RegionConfig& region, const std::string& why,
                        const std::atomic<bool>& stop);
+
+// Where a region with nodes has what its daemon would have in the region's directory.
+struct TailSite {
+  std::string dir;  // It holds the row store. The caller has its lock.
+  quorum_queue::GrantStore* grants =
+      nullptr;  // It gives epochs above all that the region has used.
+  std::shared_ptr<quorum_queue::LifeStore> lives;
+  std::function<core::Status()> keep_on;  // Called often. An error ends the service.
+};
+core::Status ServeTail(core::Context& context, const core::ClusterConfig& config,
+                       const core::RegionConfig& region, const TailSite& site,
+                       const std::string& why, const std::atomic<bool>& stop);
 
 }  // namespace homeport::router

@@ -93,10 +93,9 @@ core::AppendEntry RestateProgress::Resuming(core::AppendEntry append) {
 }
 
 Status RestateIfTrimmed(core::Context& context, const core::ClusterConfig& config,
-                        const ClosedStream& stream, const core::Takeover& death,
-                        core::Restated part, RestateProgress* progress,
+                        const std::string& dir, const ClosedStream& stream,
+                        const core::Takeover& death, core::Restated part, RestateProgress* progress,
                         const std::atomic<bool>& stop) {
-  const std::string dir = config.DirectoryOf(*config.FindRegion(stream.id.incarnation()));
   const std::string mark = fmt::format("{}/RESTATED-{}", dir, stream.id.shard().value());
   if (core::Exists(mark)) return {};
   ASSIGN_OR_RETURN(const bool is_trimmed, IsTrimmed(context, stream, death.CutOf(stream.id) + 1));

@@ -39,10 +39,10 @@ class RestateProgress {
 };
 
 // Does nothing when all beyond the cut is still there, or was restated before. After an error it
-// may be called again. REQUIRES: the caller has the lock of the region's directory.
+// may be called again. REQUIRES: the caller has the lock of `dir`, which holds the row store.
 core::Status RestateIfTrimmed(core::Context& context, const core::ClusterConfig& config,
-                              const ClosedStream& stream, const core::Takeover& death,
-                              core::Restated part, RestateProgress* progress,
-                              const std::atomic<bool>& stop);
+                              const std::string& dir, const ClosedStream& stream,
+                              const core::Takeover& death, core::Restated part,
+                              RestateProgress* progress, const std::atomic<bool>& stop);
 
 }  // namespace homeport::router

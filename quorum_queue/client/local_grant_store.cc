@@ -18,6 +18,7 @@ using core::Result;
 using core::Status;
 
 constexpr uint16_t kGrantsVersion = 3;
+constexpr uint16_t kSealedVersion = 4;  // The same content, but the region now has nodes.
 constexpr uint16_t kOldestVersion = 2;  // without what the coordination store reserved
 
 uint64_t ChecksumOf(const GrantRecord& record) {
@@ -35,9 +36,10 @@ uint64_t ChecksumOf(const GrantRecord& record) {
   return XXH3_64bits(words.data(), words.size() * sizeof(uint64_t));
 }
 
-Status WriteRecord(const std::string& file, const GrantRecord& record) {
+Status WriteRecord(const std::string& file, const GrantRecord& record,
+                   uint16_t version = kGrantsVersion) {
   std::string bytes = core::Encode<wire::Grants>([&](wire::Grants::Builder root) {
-    root.setVersion(kGrantsVersion);
+    root.setVersion(version);
     root.setIncarnation(record.incarnation.value());
     root.setCounter(record.counter);
     root.setLastGroup(record.last_group.value());
@@ -76,13 +78,14 @@ Result<Group> ReadGroup(wire::GrantGroup::Reader from) {
   return group;
 }
 
-Result<GrantRecord> ReadRecord(const std::string& file) {
+Result<GrantRecord> ReadRecord(const std::string& file, bool* is_sealed) {
   ASSIGN_OR_RETURN(std::string bytes, core::ReadFile(file));
   GrantRecord record;
   Status read = core::Decode<wire::Grants>(bytes, [&](wire::Grants::Reader root) -> Status {
-    if (root.getVersion() < kOldestVersion || root.getVersion() > kGrantsVersion) {
+    *is_sealed = root.getVersion() == kSealedVersion;
+    if (root.getVersion() < kOldestVersion || root.getVersion() > kSealedVersion) {
       return Status::Corrupt(fmt::format("it has format {}, this program reads formats {} to {}",
-                                         root.getVersion(), kOldestVersion, kGrantsVersion));
+                                         root.getVersion(), kOldestVersion, kSealedVersion));
     }
     record.incarnation = core::Incarnation(root.getIncarnation());
     record.counter = root.getCounter();
@@ -126,12 +129,32 @@ Status LocalGrantStore::Create(const std::string& file, core::Incarnation incarn
 
 Result<std::unique_ptr<LocalGrantStore>> LocalGrantStore::Open(const std::string& file,
                                                                core::Incarnation incarnation) {
-  ASSIGN_OR_RETURN(GrantRecord record, ReadRecord(file));
+  bool is_sealed = false;
+  ASSIGN_OR_RETURN(GrantRecord record, ReadRecord(file, &is_sealed));
+  if (is_sealed) {
+    return Status::BadRequest(
+        fmt::format("{} belongs to a region that was converted to nodes: keep its [[region.node]] "
+                    "tables in the "
+                    "configuration, and start it with --role node",
+                    file));
+  }
   if (record.incarnation != incarnation) {
     return Status::BadRequest(fmt::format("{} belongs to incarnation {}, not to {}", file,
                                           record.incarnation.value(), incarnation.value()));
   }
   return std::unique_ptr<LocalGrantStore>(new LocalGrantStore(file, std::move(record)));
+}
+
+Result<GrantRecord> LocalGrantStore::Seal(const std::string& file) {
+  bool is_sealed = false;
+  ASSIGN_OR_RETURN(GrantRecord record, ReadRecord(file, &is_sealed));
+  if (!is_sealed) RETURN_IF_ERROR(WriteRecord(file, record, kSealedVersion));
+  return record;
+}
+
+bool LocalGrantStore::IsSealed(const std::string& file) {
+  bool is_sealed = false;
+  return ReadRecord(file, &is_sealed).ok() && is_sealed;
 }
 
 Result<Grant> LocalGrantStore::Write(const Change& change) {

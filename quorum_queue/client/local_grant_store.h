@@ -27,6 +27,10 @@ class LocalGrantStore : public GrantStore {
                              const std::vector<Group>& groups);
   static core::Result<std::unique_ptr<LocalGrantStore>> Open(const std::string& file,
                                                              core::Incarnation incarnation);
+  // Marks the file as handed over to a regional store, after which no build can Open it. Returns
+  // the record. It may be called again.
+  static core::Result<GrantRecord> Seal(const std::string& file);
+  static bool IsSealed(const std::string& file);
   core::Result<Grant> TakeGrant() override;
   core::Result<std::vector<Group>> Groups() override { return groups(); }
   core::Result<GroupId> LastGroup() override { return last_group(); }

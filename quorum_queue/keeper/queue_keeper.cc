@@ -95,10 +95,15 @@ class QueueKeeperOnThread final : public QueueKeeper {
         grants_(options.grants),
         on_news_(std::move(options.on_news)),
         first_grant_(std::move(options.grant)),
+        is_replaceable_(options.is_replaceable),
         thread_([this] { Run(); }) {}
   ~QueueKeeperOnThread() override {
     stop_ = true;
     thread_.join();
+    if (!is_replaceable_) return;
+    QueueKeeperStatus nothing_to_do;
+    nothing_to_do.complete = true;
+    metrics_.Update(nothing_to_do);
   }
 
   void SetForeground(bool busy) override { busy_ = busy; }
@@ -154,6 +159,7 @@ class QueueKeeperOnThread final : public QueueKeeper {
   GrantStore* const grants_;
   const std::function<void()> on_news_;
   const Grant first_grant_;
+  const bool is_replaceable_;
   std::vector<Group> groups_;
   std::optional<Endpoints> newcomers_;  // replicas of an order
   core::Poller poller_;
@@ -176,7 +182,7 @@ class QueueKeeperOnThread final : public QueueKeeper {
 
 void QueueKeeperOnThread::Run() {
   SetGroups(core::SteadyNow(), first_grant_.groups);
-  Step(core::SteadyNow(), RestorerEvent(GrantTaken{first_grant_}));
+  if (!is_replaceable_) Step(core::SteadyNow(), RestorerEvent(GrantTaken{first_grant_}));
   ReplicaSlot from;
   ReplicaAnswer answer;
   while (!stop_) {
@@ -507,6 +513,7 @@ Result<std::unique_ptr<QueueKeeper>> QueueKeeper::Start(core::Context& context,
   options.mender.session_base = core::RandomBits() >> 1;
   options.regrouper.first_nonce = core::RandomBits() >> 1;
   options.mender.streams = options.restorer.streams = options.regrouper.streams = options.streams;
+  options.admitter.shares_store |= options.is_replaceable;
   if (options.lives != nullptr) {
     ASSIGN_OR_RETURN(options.admitter.lives, options.lives->Read());
   }

@@ -46,6 +46,10 @@ struct QueueKeeperOptions {
   RestorerOptions restorer;    // as mender
   RegrouperOptions regrouper;  // as mender; its nonces are drawn
   std::shared_ptr<prometheus::Registry> registry;  // null: one of its own
+  // A keeper in another process may replace this one. Its stores must then refuse its changes. It
+  // uses only the groups of `grant`, takes a grant for each restoration, and resets its gauges when
+  // it ends.
+  bool is_replaceable = false;
 };
 
 // What a replica lacks, all streams together.

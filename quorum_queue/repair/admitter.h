@@ -37,6 +37,7 @@ struct AdmitterOptions {
   std::vector<DiskLife> lives;                                 // as they were stored last
   core::Duration look_every = std::chrono::seconds(1);         // while all take part
   core::Duration look_again = std::chrono::milliseconds(200);  // while one does not
+  bool shares_store = false;  // Another admitter may replace this one and change the stored lives.
 };
 
 // ---- events

@@ -186,7 +186,11 @@ Status RelayLogOnDisk::Start() {
     const auto other = std::find_if(runs.rbegin(), runs.rend(),
                                     [&](const auto& run) { return run.epoch != last.epoch; });
     const Seq by_others = other != runs.rend() ? other->last() : Seq(0);
-    ends_at_open_.push_back({stream, last.last(), last.epoch, by_others});
+    Seq first = last.first;
+    for (auto run = runs.rbegin(); run != runs.rend() && run->last() + 1 >= first; ++run) {
+      first = run->first;
+    }
+    ends_at_open_.push_back({stream, last.last(), last.epoch, by_others, first});
   }
   thread_started_ = true;
   thread_ = std::thread([this] { SyncLoop(); });

@@ -44,16 +44,28 @@ Trimmer::Trimmer(TrimmerOptions options, core::Store* store)
       Learn(region, *report);
       continue;
     }
-    reported_ = *report;
-    away_ = report->away;
-    for (const AwayRegion& one : away_) kept_[{one.stream, one.region}] = one.kept;
-    for (const core::StreamPosition& position : report->positions) {
-      const std::optional<size_t> index = IndexOf(position.stream);
-      if (!index.has_value()) continue;
-      reported_applied_[*index] = position.applied;
-      reported_consumed_[*index] = consumed_[*index] = position.consumed;
-    }
+    Adopt(*report);
+    consumed_ = reported_consumed_;
   }
+}
+
+void Trimmer::Adopt(const Report& own) {
+  reported_ = own;
+  away_ = own.away;
+  for (const AwayRegion& one : away_) kept_[{one.stream, one.region}] = one.kept;
+  for (const core::StreamPosition& position : own.positions) {
+    const std::optional<size_t> index = IndexOf(position.stream);
+    if (!index.has_value()) continue;
+    reported_applied_[*index] = std::max(reported_applied_[*index], position.applied);
+    reported_consumed_[*index] = std::max(reported_consumed_[*index], position.consumed);
+  }
+}
+
+void Trimmer::SetLeads(bool leads) {
+  if (std::exchange(leads_, leads) == leads) return;
+  told_once_ = false;
+  dirty_ = true;
+  if (marked_.has_value()) marked_->is_judged = false;
 }
 
 // ---- places
@@ -99,6 +111,7 @@ void Trimmer::Applied(AppliedEntry entry) {
   const size_t region = *index / options_.shards;
   if (region == self_) {
     milestones_.AddBytes(entry.stream.shard(), entry.bytes);
+    if (!leads_ && entry.report.has_value()) Adopt(*entry.report);
   } else if (entry.report.has_value()) {
     Learn(region, *entry.report);
   }
@@ -164,7 +177,12 @@ void Trimmer::Mark(Instant now, const std::optional<Unconsumed>& first_unconsume
 
   const auto own = work_.begin() + static_cast<ptrdiff_t>(self_ * options_.shards);
   milestones_.Mark(now, std::vector<Seq>(own, own + options_.shards));
-  Judge(&mark);
+  mark.is_judged = leads_;
+  if (leads_) {
+    Judge(&mark);
+  } else {
+    mark.away = away_;
+  }
   for (size_t i = 0; i < applied_.size(); ++i) mark.trim.push_back(TrimOf(i, mark));
   for (uint16_t shard = 0; shard < options_.shards; ++shard) {
     const size_t index = self_ * options_.shards + shard;
@@ -237,12 +255,12 @@ std::vector<Trimmer::Position> Trimmer::Flushed() {
     trimmed_[i] = flushed_->trim[i];
     rose.push_back({StreamAt(i), trimmed_[i]});
   }
-  away_ = flushed_->away;
+  if (flushed_->is_judged) away_ = flushed_->away;
   return rose;
 }
 
 std::optional<Report> Trimmer::TakeReport() {
-  if (!flushed_.has_value() || !flushed_->complete) return std::nullopt;
+  if (!flushed_.has_value() || !flushed_->complete || !flushed_->is_judged) return std::nullopt;
   const Marked& now = *flushed_;
   // What earlier lives had to tell is not known: one report tells what this one begins with.
   bool news = !told_once_ || now.away != reported_.away;

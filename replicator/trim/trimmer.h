@@ -67,6 +67,9 @@ class Trimmer {
   // As of what `store` has, all of it flushed.
   Trimmer(TrimmerOptions options, core::Store* store);
 
+  // Only the region's leader judges which regions are away and writes reports. Another node adopts
+  // what the leader's reports say. A trimmer leads until it is told otherwise.
+  void SetLeads(bool leads);
   void Applied(AppliedEntry entry);
   // Something was applied, or this life began, after the last Mark that was flushed.
   bool dirty() const { return dirty_; }
@@ -113,7 +116,8 @@ class Trimmer {
     std::vector<Seq> consumed;
     std::vector<Seq> trim;
     std::vector<core::AwayRegion> away;
-    bool complete = false;  // all shards said what they have consumed
+    bool is_judged = false;  // `away` is this node's judgement, not the leader's.
+    bool complete = false;   // all shards said what they have consumed
   };
 
   std::optional<size_t> IndexOf(StreamId stream) const;
@@ -121,6 +125,7 @@ class Trimmer {
   StreamId StreamAt(size_t index) const;
   // Is this another region, and alive?
   bool Counts(size_t region) const;
+  void Adopt(const core::Report& own);
   void Learn(size_t region, const core::Report& report);
   bool Covered(const core::Report& report, Incarnation of) const;
   void Believe();
@@ -147,6 +152,7 @@ class Trimmer {
   std::vector<Seq> reported_consumed_;
   bool told_once_ = false;  // in this life
   bool dirty_ = true;
+  bool leads_ = true;
 };
 
 }  // namespace homeport::replicator

@@ -77,10 +77,11 @@ void Forwarder::Receive(Instant now, Incarnation region, std::string_view bytes,
   Take(now, region, std::move(output), out);
 }
 
-void Forwarder::Reconnected(Instant now, Incarnation region, ForwarderOutput* out) {
+void Forwarder::Reconnected(Instant now, Incarnation region, ForwarderOutput* out,
+                            bool is_rerouted) {
   if (region != options_.self) Greet(now, region, out);
   UpstreamOutput output;
-  links_.at(region).upstream.Reconnected(now, &output);
+  links_.at(region).upstream.Reconnected(now, &output, is_rerouted);
   Take(now, region, std::move(output), out);
 }
 

@@ -61,7 +61,9 @@ class Forwarder {
   void Cancel(core::Instant now, uint64_t number, ForwarderOutput* out);
   void Receive(core::Instant now, core::Incarnation region, std::string_view bytes,
                ForwarderOutput* out);
-  void Reconnected(core::Instant now, core::Incarnation region, ForwarderOutput* out);
+  // `is_rerouted` is as in Upstream::Reconnected.
+  void Reconnected(core::Instant now, core::Incarnation region, ForwarderOutput* out,
+                   bool is_rerouted = false);
   // Several times in `greet_every`.
   void Tick(core::Instant now, ForwarderOutput* out);
 

@@ -76,16 +76,16 @@ void Upstream::Receive(std::string_view bytes, UpstreamOutput* out) {
   out->answered.push_back({response->number, std::move(response->body)});
 }
 
-void Upstream::Reconnected(Instant now, UpstreamOutput* out) {
+void Upstream::Reconnected(Instant now, UpstreamOutput* out, bool is_rerouted) {
   std::vector<uint64_t> held;
   for (const auto& [due, number] : timers_) {
-    if (asked_.at(number).held) held.push_back(number);
+    if (asked_.at(number).held || is_rerouted) held.push_back(number);
   }
   std::sort(held.begin(), held.end());
   for (const uint64_t number : held) {
     Asked& asked = asked_.at(number);
     out->sends.push_back(asked.bytes);
-    SetTimer(number, &asked, now + options_.resend_held_after);
+    if (asked.held) SetTimer(number, &asked, now + options_.resend_held_after);
   }
 }
 

@@ -56,7 +56,8 @@ class Upstream {
   void Receive(std::string_view bytes, UpstreamOutput* out);
   // The connection to the gateway is a new one: what the gateway held, it may have forgotten by its
   // restart, and is asked again, unchanged.
-  void Reconnected(core::Instant now, UpstreamOutput* out);
+  // With `is_rerouted` the gateway may be another node, so every request is sent again, in order.
+  void Reconnected(core::Instant now, UpstreamOutput* out, bool is_rerouted = false);
   void Tick(core::Instant now, UpstreamOutput* out);
   std::optional<core::Instant> NextDeadline() const;
 

@@ -365,6 +365,22 @@ void Calls::Reconnected(Instant now, Incarnation region, CallsOutput* out) {
   }
 }
 
+void Calls::Rerouted(Instant now, Incarnation region, CallsOutput* out) {
+  if (lost_.erase(region) > 0) out->greet.push_back(region);
+  std::erase_if(out->sends, [&](const CallsOutput::Send& send) { return send.region == region; });
+  std::vector<std::pair<CallId, uint64_t>> waiting;
+  for (const auto& [due, number] : timers_) {
+    const Call& call = calls_.at(number);
+    if (call.sent && call.target == region) waiting.emplace_back(call.id, number);
+  }
+  std::ranges::sort(waiting);
+  for (const auto& [id, number] : waiting) {
+    Call& call = calls_.at(number);
+    call.resend_after = Duration(0);
+    Send(now, number, &call, out);
+  }
+}
+
 void Calls::SendRefused(Instant now, uint64_t number) {
   const auto at = calls_.find(number);
   if (at != calls_.end()) RetryLater(now, number, &at->second, Duration(0));

@@ -128,6 +128,9 @@ class Calls {
   // by its restart. All that is asked there and may be held goes out again, unchanged. And it is
   // greeted: it may have been started again to know of a new region.
   void Reconnected(core::Instant now, core::Incarnation region, CallsOutput* out);
+  // Requests now reach this region at another node, or over a new connection to the same one. All
+  // that wait for a response go out again, in the order in which they were started.
+  void Rerouted(core::Instant now, core::Incarnation region, CallsOutput* out);
   // There is no connection to this region any more. While that is so and something is asked, the
   // others are asked now and then whether it is dead.
   void Disconnected(core::Instant now, core::Incarnation region);

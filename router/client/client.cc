@@ -7,9 +7,9 @@
 #include "core/check.h"
 #include "core/io/clock.h"
 #include "core/io/files.h"
-#include "core/net/reconnects.h"
 #include "core/net/socket.h"
 #include "router/client/client_impl.h"
+#include "router/client/region_link.h"
 #include "router/wire/sealed_identity.h"
 
 namespace homeport::router {
@@ -73,7 +73,11 @@ std::vector<GatewayAddress> RegionsOf(const HelloAnswer& hello, const std::strin
   std::vector<GatewayAddress> regions;
   regions.push_back({hello.region, hello.incarnation, endpoint});
   for (const GatewayAddress& region : hello.regions) {
-    if (region.incarnation != hello.incarnation) regions.push_back(region);
+    if (region.incarnation != hello.incarnation) {
+      regions.push_back(region);
+    } else {
+      regions.front().nodes = region.nodes;
+    }
   }
   return regions;
 }
@@ -88,35 +92,40 @@ Status NoGateway(const ClientOptions& options, Duration timeout) {
                   std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count(), asked));
 }
 
-// One DEALER socket per region, and real time.
+// One RegionLink per region, and real time.
 class SocketLinks : public ClientLinks {
  public:
-  explicit SocketLinks(std::string operator_secret)
-      : operator_secret_(std::move(operator_secret)) {}
+  explicit SocketLinks(const ClientOptions& options)
+      : operator_secret_(options.operator_secret),
+        given_(options.gateways),
+        is_pinned_(options.is_pinned) {}
 
   Result<std::unique_ptr<core::DealerSocket>> NewSocket(const std::string& endpoint) {
-    core::PeerId identity;
-    if (!operator_secret_.empty()) {
-      identity = NewSealedId(core::SnapshotKey::FromSecret(operator_secret_), SealedRole::kOperator,
-                             core::RandomBits());
-    }
     return core::DealerSocket::Connect(context_, endpoint, kResponseBytesMax,
-                                       core::WhenDown::kQueue, identity);
+                                       core::WhenDown::kQueue, NewIdentity());
   }
-  void Add(Incarnation region, std::unique_ptr<core::DealerSocket> socket) {
-    Link& link = links_[region];
-    link.socket = std::move(socket);
-    link.reconnects = core::Reconnects::Watch(context_, *link.socket);
-    poller_.Add(link.socket->pollable());
-    poller_.Add(link.reconnects->pollable());
+  // `socket`, if given, is connected to the region's endpoint.
+  Status Add(const GatewayAddress& region, std::unique_ptr<core::DealerSocket> socket) {
+    RegionLinkOptions options{region, core::WhenDown::kQueue, NewIdentity()};
+    options.watch = WatchWith(&poller_);
+    // Nodes that the caller names may be reachable only at those addresses.
+    const auto given = std::ranges::find(given_, region.region, &GatewayAddress::region);
+    if (is_pinned_) {
+      options.address.nodes.clear();
+    } else if (given != given_.end() && !given->nodes.empty()) {
+      options.address.nodes = given->nodes;
+    } else {
+      options.reach = [](const std::string& endpoint) { return endpoint; };
+    }
+    ASSIGN_OR_RETURN(auto link,
+                     RegionLink::Connect(context_, std::move(options), std::move(socket)));
+    links_[region.incarnation].link = std::move(link);
+    return {};
   }
 
   Instant Now() const override { return SteadyNow(); }
   Status Connect(const GatewayAddress& region) override {
-    if (links_.contains(region.incarnation)) return {};
-    ASSIGN_OR_RETURN(auto socket, NewSocket(region.endpoint));
-    Add(region.incarnation, std::move(socket));
-    return {};
+    return links_.contains(region.incarnation) ? Status() : Add(region, nullptr);
   }
   bool Send(Incarnation region, std::string bytes) override {
     const auto at = links_.find(region);
@@ -124,43 +133,71 @@ class SocketLinks : public ClientLinks {
     Link& link = at->second;
     if (link.bytes_unheard + bytes.size() > kUnheardBytesMax) return false;
     const size_t size = bytes.size();
-    if (!link.socket->Send({core::SharedBytes(std::move(bytes))})) return false;
+    if (!link.link->Send(core::SharedBytes(std::move(bytes)))) return false;
     link.bytes_unheard += size;
     return true;
   }
-  void Wait(Duration wait) override { poller_.Wait(Microseconds(wait)); }
+  void Wait(Duration wait) override {
+    for (const auto& [incarnation, link] : links_) {
+      if (link.link->has_nodes()) wait = std::min(wait, link.link->NextDeadline() - Now());
+    }
+    poller_.Wait(Microseconds(wait));
+  }
   void Receive(Calls* calls, CallsOutput* out) override {
-    core::Frames frames;
+    core::SharedBytes response;
     for (auto& [incarnation, link] : links_) {
-      const bool is_back = link.reconnects->Take();
-      if (link.reconnects->TakeLost()) calls->Disconnected(Now(), incarnation);
-      if (is_back) calls->Reconnected(Now(), incarnation, out);
-      for (int i = 0; i < kReceivedPerTurn && link.socket->Receive(&frames); ++i) {
+      for (int i = 0; i < kReceivedPerTurn && link.link->Receive(&response); ++i) {
         link.bytes_unheard = 0;
-        // A gateway answers in one frame; anything else is as malformed as no bytes at all.
-        calls->Receive(Now(), incarnation, frames.size() == 1 ? frames[0].view() : "", out);
+        calls->Receive(Now(), incarnation, response.view(), out);
       }
+      const RegionLink::Change change = link.link->Turn();
+      if (change.is_lost) calls->Disconnected(Now(), incarnation);
+      if (change.is_reconnected) calls->Reconnected(Now(), incarnation, out);
+      if (!change.is_rerouted) continue;
+      link.bytes_unheard = 0;
+      calls->Rerouted(Now(), incarnation, out);
     }
   }
 
  private:
   struct Link {
-    std::unique_ptr<core::DealerSocket> socket;
-    std::unique_ptr<core::Reconnects> reconnects;  // of the socket
-    uint64_t bytes_unheard = 0;                    // sent since anything came back
+    std::unique_ptr<RegionLink> link;
+    uint64_t bytes_unheard = 0;  // sent since anything came back
   };
 
+  core::PeerId NewIdentity() const {
+    if (operator_secret_.empty()) return {};
+    return NewSealedId(core::SnapshotKey::FromSecret(operator_secret_), SealedRole::kOperator,
+                       core::RandomBits());
+  }
+
   const std::string operator_secret_;
+  const std::vector<GatewayAddress> given_;
+  const bool is_pinned_;
   core::Context context_;
   std::map<Incarnation, Link> links_;
   core::Poller poller_;
 };
 
+// Returns the addresses to greet: each gateway as it was given, followed by its nodes.
+std::vector<GatewayAddress> WithNodes(const std::vector<GatewayAddress>& gateways) {
+  std::vector<GatewayAddress> all;
+  for (const GatewayAddress& gateway : gateways) {
+    all.push_back(gateway);
+    for (const std::string& node : gateway.nodes) {
+      if (node != gateway.endpoint) all.push_back({gateway.region, gateway.incarnation, node});
+    }
+  }
+  return all;
+}
+
 // Says hello to the gateways given, the preferred one first; whoever answers first is taken.
 Result<ClientImpl::Connected> SayHello(const ClientOptions& options,
-                                       const std::vector<GatewayAddress>& gateways) {
+                                       const std::vector<GatewayAddress>& given_gateways) {
   ClientImpl::Connected connected;
-  auto links = std::make_unique<SocketLinks>(options.operator_secret);
+  auto links = std::make_unique<SocketLinks>(options);
+  const std::vector<GatewayAddress> gateways = WithNodes(given_gateways);
+  const size_t preferred = WithNodes({given_gateways.front()}).size();
   const Duration timeout = options.connect_timeout.value_or(options.timeout);
   const Instant start = SteadyNow();
   const Instant others_at = start + std::min(kPreferredAloneMax, timeout / 3);
@@ -169,7 +206,7 @@ Result<ClientImpl::Connected> SayHello(const ClientOptions& options,
   Instant next_hello = start;
   for (uint64_t number = 1; SteadyNow() < start + timeout;) {
     const bool alone = SteadyNow() < others_at;
-    while (sockets.size() < (alone ? 1 : gateways.size())) {
+    while (sockets.size() < (alone ? preferred : gateways.size())) {
       ASSIGN_OR_RETURN(auto socket, links->NewSocket(gateways[sockets.size()].endpoint));
       poller.Add(socket->pollable());
       sockets.push_back(std::move(socket));
@@ -189,12 +226,13 @@ Result<ClientImpl::Connected> SayHello(const ClientOptions& options,
       RETURN_IF_ERROR(CheckHello(*hello, gateways[i]));
       connected.regions = RegionsOf(*hello, gateways[i].endpoint);
       for (GatewayAddress& region : connected.regions) {
+        if (region.incarnation == hello->incarnation && !region.nodes.empty()) continue;
         const auto given = std::find_if(gateways.begin(), gateways.end(), [&](const auto& one) {
           return one.region == region.region && &one != &gateways[i];
         });
         if (given != gateways.end()) region.endpoint = given->endpoint;
       }
-      links->Add(hello->incarnation, std::move(sockets[i]));
+      RETURN_IF_ERROR(links->Add(connected.regions.front(), std::move(sockets[i])));
       connected.links = std::move(links);
       connected.hello = std::move(*hello);
       return connected;

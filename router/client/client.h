@@ -53,6 +53,8 @@ struct ClientOptions {
   std::string operator_secret = {};
   // Told of every redirect, for the curious (`homeport --verbose`, the demo).
   std::function<void(const std::string& from_region, const std::string& to_region, Uin)> on_moved;
+  // Never moves to another node of a region. It is for tools that examine one node.
+  bool is_pinned = false;
 };
 
 class Client {

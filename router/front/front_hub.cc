@@ -3,11 +3,13 @@
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
+#include <list>
 #include <utility>
 
 #include "core/io/clock.h"
 #include "core/io/files.h"
 #include "core/net/reconnects.h"
+#include "router/client/region_link.h"
 #include "router/wire/sealed_identity.h"
 
 namespace homeport::router {
@@ -47,7 +49,11 @@ prometheus::Counter& Counter(const HttpFrontOptions& options, const std::string&
 // asks for all who come here, and the front limits them itself.
 ClientOptions MakerOptions(const HttpFrontOptions& options) {
   ClientOptions maker;
-  maker.gateways.push_back({options.region, {}, options.gateway});
+  maker.gateways.push_back(
+      {options.region,
+       {},
+       options.gateway,
+       options.config.NodesSeenFrom("", *options.config.FindRegion(options.region))});
   for (const core::RegionConfig& region : options.config.regions) {
     if (region.name != options.region) maker.gateways.push_back({region.name, {}, region.gateway});
   }
@@ -86,25 +92,24 @@ FrontMeters::FrontMeters(const HttpFrontOptions& options)
       slow(Counter(options, "slow_readers_total", "Streams ended: their client did not read.")),
       upstream(Counter(options, "upstream_malformed_total", "Answers that could not be read.")) {}
 
-// The socket to one region's gateway; it wakes the hub.
+// The link to one region's gateway; it wakes the hub.
 class FrontHub::Line {
  public:
-  Line(FrontHub* hub, std::unique_ptr<core::DealerSocket> socket)
-      : dealer(std::move(socket)),
-        reconnects(core::Reconnects::Watch(hub->context_, *dealer)),
-        hub_(hub),
-        fd_(hub->io, dealer->fd()),
-        reconnects_fd_(hub->io, reconnects->fd()) {
-    Watch(&fd_);
-    Watch(&reconnects_fd_);
-  }
+  explicit Line(FrontHub* hub) : hub_(hub) {}
   ~Line() {  // the descriptors are ZeroMQ's
-    fd_.release();
-    reconnects_fd_.release();
+    for (Descriptor& fd : fds_) fd.release();
   }
 
-  const std::unique_ptr<core::DealerSocket> dealer;
-  const std::unique_ptr<core::Reconnects> reconnects;
+  Status Connect(RegionLinkOptions options) {
+    options.watch = [this](core::DealerSocket& socket, core::Reconnects& reconnects) {
+      Watch(&fds_.emplace_back(hub_->io, socket.fd()));
+      Watch(&fds_.emplace_back(hub_->io, reconnects.fd()));
+    };
+    ASSIGN_OR_RETURN(link, RegionLink::Connect(hub_->context_, std::move(options)));
+    return {};
+  }
+
+  std::unique_ptr<RegionLink> link;
 
  private:
   using Descriptor = asio::posix::stream_descriptor;
@@ -118,8 +123,7 @@ class FrontHub::Line {
   }
 
   FrontHub* const hub_;
-  Descriptor fd_;
-  Descriptor reconnects_fd_;
+  std::list<Descriptor> fds_;
 };
 
 FrontHub::FrontHub(core::Context& context, HttpFrontOptions o)
@@ -140,16 +144,15 @@ Status FrontHub::Connect() {
 Status FrontHub::Connect(Incarnation region) {
   const core::ClusterConfig& config = options.config;
   const bool is_own = region == self_;
-  const std::string endpoint =
-      is_own ? options.gateway
-             : config.SeenFrom(options.region, config.FindRegion(region)->gateway);
+  RegionLinkOptions link = LinkBetween(config, options.region, *config.FindRegion(region));
+  if (is_own) link.address.endpoint = options.gateway;
   // Another region may be away for days, and is not to get then what was given up long ago.
-  const auto when_down = is_own ? core::WhenDown::kQueue : core::WhenDown::kDrop;
-  const core::PeerId identity = NewSealedId(core::SnapshotKey::FromSecret(config.secret),
-                                            SealedRole::kFront, core::RandomBits());
-  ASSIGN_OR_RETURN(auto dealer, core::DealerSocket::Connect(context_, endpoint, kResponseBytesMax,
-                                                            when_down, identity));
-  lines_[region] = std::make_unique<Line>(this, std::move(dealer));
+  link.when_down = is_own ? core::WhenDown::kQueue : core::WhenDown::kDrop;
+  link.identity = NewSealedId(core::SnapshotKey::FromSecret(config.secret), SealedRole::kFront,
+                              core::RandomBits());
+  auto line = std::make_unique<Line>(this);
+  RETURN_IF_ERROR(line->Connect(std::move(link)));
+  lines_[region] = std::move(line);
   return {};
 }
 
@@ -205,19 +208,24 @@ std::optional<std::string> FrontHub::AllowedOrigin(std::string_view origin) cons
 // What cannot be sent now is sent again; a region that cannot be connected to is a silent one.
 void FrontHub::Send(ForwarderOutput::Send send) {
   if (!lines_.contains(send.to) && !Connect(send.to).ok()) return;
-  lines_.at(send.to)->dealer->Send({core::SharedBytes(std::move(send.bytes))});
+  lines_.at(send.to)->link->Send(core::SharedBytes(std::move(send.bytes)));
 }
 
 void FrontHub::CarryOut() {
   // ZeroMQ's descriptor tells of changes only, so all that is there is taken each time.
-  core::Frames frames;
+  core::SharedBytes response;
   while (true) {
     for (auto& send : std::exchange(output_.sends, {})) Send(std::move(send));
     const core::Instant now = SteadyNow();
     for (const auto& [region, line] : lines_) {
-      if (line->reconnects->Take()) forwarder_.Reconnected(now, region, &output_);
-      while (line->dealer->Receive(&frames)) {
-        forwarder_.Receive(now, region, frames.size() == 1 ? frames[0].view() : "", &output_);
+      // The second pass acts on the responses to pings that the first one has received.
+      for (int pass = line->link->has_nodes() ? 0 : 1; pass < 2; ++pass) {
+        const RegionLink::Change change = line->link->Turn();
+        if (change.is_reconnected || change.is_rerouted) {
+          forwarder_.Reconnected(now, region, &output_, change.is_rerouted);
+        }
+        while (line->link->Receive(&response))
+          forwarder_.Receive(now, region, response.view(), &output_);
       }
     }
     if (output_.answered.empty() && output_.sends.empty()) return;

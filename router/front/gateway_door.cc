@@ -1,5 +1,7 @@
 #include "router/front/gateway_door.h"
 
+#include <algorithm>
+
 #include "core/check.h"
 #include "router/wire/renumber.h"
 #include "router/wire/wire.h"
@@ -43,6 +45,7 @@ void GatewayDoor::OnRequest(Instant now, ClientPeer peer, std::string bytes, Doo
   asked.forget_at = now + options_.forget_after;
   by_age_.emplace(asked.forget_at, at->second);
   SetNumber(&bytes, at->second);
+  if (options_.keeps_requests) asked.bytes = bytes;
   out->requests.push_back(std::move(bytes));
 }
 
@@ -79,6 +82,15 @@ void GatewayDoor::Reconnected(DoorOutput* out) {
     out->replies.push_back({peer, EncodeResponse(number, again)});
     Forget(at);
   }
+}
+
+void GatewayDoor::Rerouted(DoorOutput* out) {
+  if (!options_.keeps_requests) return Reconnected(out);
+  std::vector<uint64_t> numbers;
+  numbers.reserve(by_age_.size());
+  for (const auto& [forget_at, number] : by_age_) numbers.push_back(number);
+  std::ranges::sort(numbers);
+  for (const uint64_t number : numbers) out->requests.push_back(asked_.at(number).bytes);
 }
 
 void GatewayDoor::Tick(Instant now) {

@@ -36,6 +36,7 @@ struct DoorOptions {
   size_t requests_max = 200000;
   core::Duration forget_after = std::chrono::minutes(6);  // longer than a gateway holds anything
   uint32_t connection_rate = 0;
+  bool keeps_requests = false;  // So that Rerouted can send them again.
 };
 
 struct DoorOutput {
@@ -66,6 +67,8 @@ class GatewayDoor {
   void OnAnswer(std::string bytes, DoorOutput* out);
   // The connection to the gateway is a new one.
   void Reconnected(DoorOutput* out);
+  // Requests now go to another node. All that wait are sent again, in their order.
+  void Rerouted(DoorOutput* out);
   void Tick(core::Instant now);
 
   size_t waiting() const { return asked_.size(); }
@@ -76,6 +79,7 @@ class GatewayDoor {
   struct Asked {
     Origin origin;
     core::Instant forget_at;
+    std::string bytes;  // With `keeps_requests`.
   };
 
   using AskedMap = std::unordered_map<uint64_t, Asked>;  // by upstream number; never iterated

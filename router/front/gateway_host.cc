@@ -14,9 +14,9 @@
 #include "core/io/files.h"
 #include "core/io/log.h"
 #include "core/io/socket_address.h"
-#include "core/net/reconnects.h"
 #include "core/net/zmtp_router.h"
 #include "core/os/http.h"
+#include "router/client/region_link.h"
 #include "router/front/client_listener.h"
 #include "router/front/gateway_door.h"
 #include "router/front/http_front.h"
@@ -47,19 +47,20 @@ constexpr uint64_t kFirstOwnNumber = uint64_t{1} << 63;
 class GatewayHostImpl final : public GatewayHost {
  public:
   explicit GatewayHostImpl(GatewayHostOptions options)
-      : options_(std::move(options)), door_({.connection_rate = options_.config.connection_rate}) {}
+      : options_(std::move(options)),
+        door_({.connection_rate = options_.config.connection_rate,
+               .keeps_requests = !options_.config.FindRegion(options_.region)->nodes.empty()}) {}
 
   Status Connect(core::Context& context) {
     const std::string& upstream = options_.config.FindRegion(options_.region)->gateway;
     const auto key = core::SnapshotKey::FromSecret(options_.config.secret);
     ASSIGN_OR_RETURN(clients_, ListenForClients(options_.endpoint));
-    ASSIGN_OR_RETURN(upstream_, core::DealerSocket::Connect(
-                                    context, upstream, kResponseBytesMax, core::WhenDown::kQueue,
-                                    NewSealedId(key, SealedRole::kFront, core::RandomBits())));
+    RegionLinkOptions link =
+        LinkBetween(options_.config, options_.region, *options_.config.FindRegion(options_.region));
+    link.identity = NewSealedId(key, SealedRole::kFront, core::RandomBits());
+    link.watch = WatchWith(&poller_);
+    ASSIGN_OR_RETURN(upstream_, RegionLink::Connect(context, std::move(link)));
     poller_.Add(clients_->pollable());
-    poller_.Add(upstream_->pollable());
-    reconnects_ = core::Reconnects::Watch(context, *upstream_);
-    poller_.Add(reconnects_->pollable());
     HttpFrontOptions front;
     front.config = options_.config;
     front.region = options_.region;
@@ -94,6 +95,7 @@ class GatewayHostImpl final : public GatewayHost {
   void Turn(Instant now) {
     core::PeerId id;
     core::Frames frames;
+    core::SharedBytes response;
     for (int i = 0; i < kTakenPerTurn && clients_->Receive(&id, &frames); ++i) {
       const auto peer = ClientPeerOf(id);
       const bool sane = peer && frames.size() == 1;
@@ -102,16 +104,19 @@ class GatewayHostImpl final : public GatewayHost {
                       sane ? std::string(frames[0].view()) : std::string(), &output_);
       SendRequests();
     }
-    for (int i = 0; i < kTakenPerTurn && upstream_->Receive(&frames); ++i) {
+    for (int i = 0; i < kTakenPerTurn && upstream_->Receive(&response); ++i) {
       heard_ = now.time_since_epoch().count();
-      std::string bytes(frames.size() == 1 ? frames[0].view() : "");
+      std::string bytes(response.view());
       if (NumberOf(bytes) >= kFirstOwnNumber) {
         TakeReport(bytes);
       } else {
         door_.OnAnswer(std::move(bytes), &output_);
       }
     }
-    if (reconnects_->Take()) door_.Reconnected(&output_);
+    const RegionLink::Change change = upstream_->Turn();
+    if (change.is_reconnected) door_.Reconnected(&output_);
+    if (change.is_rerouted) door_.Rerouted(&output_);
+    SendRequests();
     SendReplies();
     output_ = {};
   }
@@ -139,7 +144,7 @@ class GatewayHostImpl final : public GatewayHost {
         delete sent;
       };
       const std::shared_ptr<const std::string> owner(new std::string(std::move(bytes)), release);
-      upstream_->Send({core::SharedBytes(owner, *owner)});
+      upstream_->Send(core::SharedBytes(owner, *owner));
     }
   }
   // What is dropped is asked for again by the client.
@@ -153,7 +158,7 @@ class GatewayHostImpl final : public GatewayHost {
   void Look(Instant now) {
     next_look_ = now + kLookEvery;
     door_.Tick(now);
-    upstream_->Send({core::SharedBytes(EncodeRequest(next_own_number_++, StatusRequest{}))});
+    upstream_->Send(core::SharedBytes(EncodeRequest(next_own_number_++, StatusRequest{})));
     const DoorStats& stats = door_.stats();
     RaiseTo("requests_total", "Requests passed on, or refused.", stats.requests);
     RaiseTo("answers_total", "Answers passed back.", stats.answers);
@@ -197,8 +202,7 @@ class GatewayHostImpl final : public GatewayHost {
   const std::shared_ptr<std::atomic<uint64_t>> unsent_bytes_ =
       std::make_shared<std::atomic<uint64_t>>(0);
   std::unique_ptr<core::ZmtpRouter> clients_;
-  std::unique_ptr<core::DealerSocket> upstream_;
-  std::unique_ptr<core::Reconnects> reconnects_;
+  std::unique_ptr<RegionLink> upstream_;
   core::Poller poller_;
   std::atomic<int64_t> heard_ = 0;
   mutable std::mutex mutex_;

@@ -33,6 +33,19 @@ FollowerOptions FollowerOptionsOf(const GatewayOptions& options, Incarnation sel
   return follower;
 }
 
+GatewayOutput::Reply::Kind KindOf(const ResponseBody& body) {
+  using Kind = GatewayOutput::Reply::Kind;
+  if (const auto* status = std::get_if<Status>(&body)) {
+    if (core::IsNotNow(status->code())) return Kind::kNotNow;
+    return status->code() == core::Code::kMoved ? Kind::kOfOneShard : Kind::kOfAllShards;
+  }
+  // A name and its account can be in different shards.
+  const auto* resolved = std::get_if<ResolvedAnswer>(&body);
+  const bool lacks_account = resolved != nullptr && resolved->bound != Uin() && !resolved->account;
+  return lacks_account || std::holds_alternative<ConflictsPage>(body) ? Kind::kOfAllShards
+                                                                      : Kind::kOfOneShard;
+}
+
 }  // namespace
 
 Gateway::Impl::Impl(GatewayOptions o, const core::StoreView* s, const RegionView* r)
@@ -74,13 +87,14 @@ void Gateway::Impl::Reply(const Origin& origin, const ResponseBody& body) {
   }
   std::string bytes = EncodeResponse(origin.number, body, states.blocked());
   stats.reply_bytes += bytes.size();
-  out->replies.push_back({origin.peer, origin.number, std::move(bytes)});
+  out->replies.push_back({origin.peer, origin.number, std::move(bytes), KindOf(body)});
 }
 
 void Gateway::Impl::ReplyOnce(const Origin& origin, const ResponseBody& body) {
   Reply(origin, body);
   // A front's connection may be lost, and the answer with it, and still be the same peer.
-  if (IsFront(sealing_key, origin.peer)) return;
+  // A node resends a forwarded request only if it needs the response again.
+  if (IsFront(sealing_key, origin.peer) || EntryNodeOf(origin.peer) != 0) return;
   if (IsSealed(sealing_key, SealedRole::kOperator, origin.peer)) return;
   repeats.RememberAnswered(origin);
 }
@@ -175,6 +189,10 @@ std::optional<Instant> Gateway::NextDeadline() const {
     if (due && (!next || *due < *next)) next = due;
   }
   return next;
+}
+
+void Gateway::CountError(core::Code code) {
+  ++impl_->stats.errors_by_code[static_cast<size_t>(code)];
 }
 
 const GatewayStats& Gateway::stats() const {

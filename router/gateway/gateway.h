@@ -75,17 +75,30 @@ class RegionView {
   virtual core::Duration SilenceOf(core::Incarnation region, core::Instant now) const = 0;
   // kUnavailable: not now, and why. As of the moment that it is asked.
   virtual core::Status AcceptsWrites() const { return {}; }
+  // Returns why new commands are refused although those in flight may still be acknowledged, or ok.
+  virtual core::Status HasRoom() const { return {}; }
   // Returns what needs an operator, given the result of Status().
   virtual std::vector<RegionReport::Problem> Problems(const replicator::RegionStatus&) const {
     return {};
   }
+  // A node adds what it knows of the region's nodes.
+  virtual void AddNodes(HelloAnswer*) const {}
+  virtual void AddNodes(RegionReport*) const {}
 };
 
 struct GatewayOutput {
   struct Reply {
+    // What a node must make sure of before it sends the response (router/nodes/responder.h).
+    enum class Kind : uint8_t {
+      kOfOneShard,   // It holds if this node is still the primary of the request's shard.
+      kOfAllShards,  // It says that something is missing or not allowed, by any shard's rows.
+      kNotNow,       // It says nothing about the rows.
+    };
     ClientPeer peer;
     uint64_t number = 0;
     std::string bytes;  // a wire::Response
+    Kind kind = Kind::kOfOneShard;
+    bool is_confirmed = false;  // As in replicator::Done.
   };
   std::vector<Reply> replies;
   struct Digest {
@@ -117,6 +130,7 @@ struct GatewayStats {
   uint64_t reply_bytes = 0;
   uint64_t malformed = 0;
   uint64_t moved = 0;
+  uint64_t cancels = 0;
   uint64_t limited = 0;   // faster than is allowed
   uint64_t followed = 0;  // users sent to where they write from
   uint64_t repeated = 0;  // dropped, because the first waits for its answer or has had it
@@ -147,6 +161,8 @@ class Gateway {
   void KeepRecord(core::Instant now, core::JournalRecord record, GatewayOutput* out);
   std::optional<core::Instant> NextDeadline() const;
 
+  // Adds to the statistics an error that a node has sent in the gateway's place.
+  void CountError(core::Code code);
   const GatewayStats& stats() const;
   size_t commands_waiting() const;
   size_t long_polls() const;

@@ -54,6 +54,7 @@ Status Gateway::Impl::CheckCommand(const core::Command& command,
   // A blocked region still carries out admin commands.
   if (core::IssuerOf(command) != core::Issuer::kOperator) {
     RETURN_IF_ERROR(states.CheckUnblocked(self));
+    RETURN_IF_ERROR(region->HasRoom());
   }
   return region->AcceptsWrites();
 }
@@ -141,6 +142,7 @@ void Gateway::OnDone(Instant now, const replicator::Done& done, GatewayOutput* o
     written->proof = self.admission.ProofOf(pending.claimed, written->number);
   }
   self.Release(pending.origin, std::move(answer));
+  out->replies.back().is_confirmed = done.is_confirmed;
 }
 
 // ---- ids of accounts

@@ -58,6 +58,7 @@ void Gateway::Impl::Answer(const Origin&, const CancelRequest&) {
 }
 
 void Gateway::Impl::Cancel(const Origin& origin) {
+  ++stats.cancels;
   if (polls.Cancel(origin.peer, origin.number) || arrivals.Cancel(origin.peer, origin.number)) {
     repeats.StopWaiting(origin);
   }

@@ -26,8 +26,10 @@ void Gateway::Impl::Answer(const Origin& origin, const HelloRequest&) {
   hello.shards = options.config.shards;
   hello.pid = options.pid;
   for (const core::RegionConfig& known : options.config.regions) {
-    hello.regions.push_back({known.name, known.incarnation, known.gateway});
+    hello.regions.push_back(
+        {known.name, known.incarnation, known.gateway, options.config.NodesSeenFrom("", known)});
   }
+  region->AddNodes(&hello);
   Reply(origin, hello);
 }
 
@@ -78,6 +80,11 @@ void Gateway::Impl::Answer(const Origin& origin, const ReadRecordRequest& reques
   if (request.level == ReadLevel::kLatest) {
     const Status refused = admission.Serves(request.user, AccountKind::kUser, "user");
     if (!refused.ok()) return Reply(origin, refused);
+    // Only the lease shows that no other region has taken over, which a read index cannot.
+    const bool has_nodes = !options.config.FindRegion(self)->nodes.empty();
+    if (has_nodes && options.config.coordination.fence == core::Fence::kLease) {
+      if (Status late = region->AcceptsWrites(); !late.ok()) return Reply(origin, late);
+    }
   }
   const auto read =
       core::ReadRecord(*store, options.config.shards, request.user, request.table, request.key);
@@ -144,6 +151,7 @@ RegionReport Gateway::Impl::Report() const {
   }
   report.states = states.all();
   report.takeovers = states.takeovers();
+  region->AddNodes(&report);
   return report;
 }
 

@@ -161,7 +161,7 @@ struct Request {
   }
 }
 
-struct RegionAddress { name @0 :Text; incarnation @1 :UInt16; gateway @2 :Text; }
+struct RegionAddress { name @0 :Text; incarnation @1 :UInt16; gateway @2 :Text; nodes @3 :List(Text); }
 struct Hello {
   cluster @0 :Text;
   region @1 :Text;
@@ -169,6 +169,7 @@ struct Hello {
   shards @3 :UInt16;
   regions @4 :List(RegionAddress);
   pid @5 :UInt32;
+  avoid @6 :Bool;              # Another node of the region would serve better.
 }
 struct StreamStatus {
   stream @0 :UInt64;
@@ -211,6 +212,22 @@ struct Status {
   takeovers @8 :Data;          # the Takeovers that it knows
   tails @9 :List(Tail);        # of dead regions, whose heir it is
   problems @10 :List(Problem);
+  nodes @11 :List(NodeStatus);
+  blockedZone @12 :Text;
+}
+struct NodeStatus {
+  number @0 :UInt8;
+  zone @1 :Text;
+  gateway @2 :Text;
+  api @3 :Text;
+  http @4 :Text;
+  isUp @5 :Bool;
+  isCaughtUp @6 :Bool;
+  isListed @7 :Bool;
+  isDrained @8 :Bool;
+  lagEntries @9 :UInt64;
+  busyPermille @10 :UInt16;
+  primaryOf @11 :List(UInt16);
 }
 # A condition that needs an operator. docs/monitoring.md lists the causes.
 struct Problem { cause @0 :Text; detail @1 :Text; stopsWrites @2 :Bool; }

@@ -21,6 +21,8 @@ struct GatewayAddress {
   std::string region;
   core::Incarnation incarnation;
   std::string endpoint;
+  // The gateways of the region's nodes, if it has nodes. A client uses them when `endpoint` fails.
+  std::vector<std::string> nodes = {};
 };
 // Regions that clients are not to be sent to, as of the orders known where it was told.
 struct BlockedRegions {
@@ -140,6 +142,20 @@ struct RegionReport {
     bool operator==(const Problem&) const = default;
   };
   std::vector<Problem> problems = {};  // Those that stop writes come first.
+  // One of the region's nodes, as the responding node sees it.
+  struct Node {
+    uint8_t number = 0;
+    std::string zone, gateway, api, http;
+    bool is_up = false;
+    bool is_caught_up = false;
+    bool is_listed = false;  // The replicas keep what its copy of the rows needs.
+    bool is_drained = false;
+    uint64_t lag_entries = 0;
+    uint16_t busy_permille = 0;  // The share of time that its event loop works.
+    std::vector<uint16_t> primary_of = {};
+  };
+  std::vector<Node> nodes = {};  // Empty if the region is one daemon.
+  std::string blocked_zone = {};
 };
 // A page of the journal; more: the next one begins after its last record.
 struct JournalPage {

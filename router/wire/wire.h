@@ -187,6 +187,7 @@ struct HelloAnswer {
   uint16_t shards = 0;
   std::vector<GatewayAddress> regions;
   uint32_t pid = 0;
+  bool avoid = false;  // This node is out of service or cut off, so another one would serve better.
 };
 struct UinAnswer {
   core::Uin uin;

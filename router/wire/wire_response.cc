@@ -58,11 +58,21 @@ HelloAnswer ReadHello(wire::Hello::Reader from) {
   hello.incarnation = Incarnation(from.getIncarnation());
   hello.shards = from.getShards();
   hello.pid = from.getPid();
+  hello.avoid = from.getAvoid();
   for (auto region : from.getRegions()) {
     hello.regions.push_back({String(region.getName()), Incarnation(region.getIncarnation()),
                              String(region.getGateway())});
+    for (const auto node : region.getNodes()) hello.regions.back().nodes.push_back(String(node));
   }
   return hello;
+}
+RegionReport::Node ReadNode(wire::NodeStatus::Reader from) {
+  RegionReport::Node node{from.getNumber(),      String(from.getZone()), String(from.getGateway()),
+                          String(from.getApi()), String(from.getHttp()), from.getIsUp(),
+                          from.getIsCaughtUp(),  from.getIsListed(),     from.getIsDrained(),
+                          from.getLagEntries(),  from.getBusyPermille()};
+  for (const uint16_t shard : from.getPrimaryOf()) node.primary_of.push_back(shard);
+  return node;
 }
 core::Mark ReadMark(wire::Mark::Reader from) {
   return {{{from.getTakeover(), from.getMove()}, core::Version(from.getVersion())},
@@ -194,6 +204,8 @@ Status ReadReport(wire::Status::Reader from, ResponseBody* to) {
     report.problems.push_back(
         {String(problem.getCause()), String(problem.getDetail()), problem.getStopsWrites()});
   }
+  for (const auto node : from.getNodes()) report.nodes.push_back(ReadNode(node));
+  report.blocked_zone = String(from.getBlockedZone());
   if (from.hasTakeovers()) {
     auto takeovers = core::DecodeTakeovers(core::View(from.getTakeovers()));
     if (!takeovers.has_value()) return Status::BadRequest("takeovers that are none");

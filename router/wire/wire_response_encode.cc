@@ -59,7 +59,25 @@ void Fill(wire::Response::Builder to, const HelloAnswer& from) {
     regions[i].setName(Text(from.regions[i].region));
     regions[i].setIncarnation(from.regions[i].incarnation.value());
     regions[i].setGateway(Text(from.regions[i].endpoint));
+    if (from.regions[i].nodes.empty()) continue;
+    auto nodes = regions[i].initNodes(from.regions[i].nodes.size());
+    for (size_t j = 0; j < nodes.size(); ++j) nodes.set(j, Text(from.regions[i].nodes[j]));
   }
+  hello.setAvoid(from.avoid);
+}
+void FillNode(wire::NodeStatus::Builder to, const RegionReport::Node& from) {
+  to.setNumber(from.number);
+  to.setZone(Text(from.zone));
+  to.setGateway(Text(from.gateway));
+  to.setApi(Text(from.api));
+  to.setHttp(Text(from.http));
+  to.setIsUp(from.is_up);
+  to.setIsCaughtUp(from.is_caught_up);
+  to.setIsListed(from.is_listed);
+  to.setIsDrained(from.is_drained);
+  to.setLagEntries(from.lag_entries);
+  to.setBusyPermille(from.busy_permille);
+  to.setPrimaryOf(kj::arrayPtr(from.primary_of.data(), from.primary_of.size()));
 }
 void Fill(wire::Response::Builder to, const UinAnswer& from) {
   to.setUin(from.uin.value());
@@ -224,6 +242,11 @@ void Fill(wire::Response::Builder to, const RegionReport& from) {
     problems[i].setCause(Text(from.problems[i].cause));
     problems[i].setDetail(Text(from.problems[i].detail));
     problems[i].setStopsWrites(from.problems[i].stops_writes);
+  }
+  if (!from.nodes.empty()) {
+    auto nodes = status.initNodes(static_cast<unsigned>(from.nodes.size()));
+    for (unsigned i = 0; i < nodes.size(); ++i) FillNode(nodes[i], from.nodes[i]);
+    status.setBlockedZone(Text(from.blocked_zone));
   }
   auto tails = status.initTails(static_cast<unsigned>(from.tails.size()));
   for (unsigned i = 0; i < tails.size(); ++i) {

@@ -24,7 +24,8 @@ inline core::Result<std::unique_ptr<router::Client>> Connect(const core::Cluster
   options.timeout = kCallTimeout;
   options.region = region;
   for (const core::RegionConfig& one : config.regions) {
-    options.gateways.push_back({one.name, one.incarnation, one.gateway});
+    options.gateways.push_back(
+        {one.name, one.incarnation, one.gateway, config.NodesSeenFrom("", one)});
   }
   return router::Client::Connect(std::move(options));
 }

@@ -85,6 +85,9 @@ const std::string* RegionThatListens(const core::ClusterConfig& config,
                                      const std::string& endpoint) {
   for (const core::RegionConfig& region : config.regions) {
     if (region.gateway == endpoint) return &region.name;
+    for (const core::NodeConfig& node : region.nodes) {
+      if (node.gateway == endpoint) return &region.name;
+    }
     for (const core::ReplicaConfig& replica : region.replicas) {
       if (replica.endpoint == endpoint) return &region.name;
     }

@@ -24,7 +24,7 @@ size_t SizeAt(std::string_view bytes, size_t offset) {
 }
 
 // Of the batch that it is read into nothing is written unless all of it is sound.
-Status ReadRows(std::string_view rows, WriteBatch* batch) {
+Status ReadRows(std::string_view rows, SnapshotTables tables, WriteBatch* batch) {
   const Status damaged = Status::Corrupt("a page of a snapshot that is none");
   std::string_view last;
   while (!rows.empty()) {
@@ -34,7 +34,7 @@ Status ReadRows(std::string_view rows, WriteBatch* batch) {
     rows.remove_prefix(2 * kSizeBytes);
     if (key_bytes + value_bytes > rows.size() || key_bytes < kKeyHeadBytes) return damaged;
     const std::string_view key = rows.substr(0, key_bytes);
-    if (key <= last || !GoesAlong(TableOf(key))) return damaged;
+    if (key <= last || (tables != SnapshotTables::kAll && !GoesAlong(TableOf(key)))) return damaged;
     last = key;
     batch->Put(key, rows.substr(key_bytes, value_bytes));
     rows.remove_prefix(key_bytes + value_bytes);
@@ -98,18 +98,20 @@ bool GoesAlong(Table table) {
     case Table::kFreeze:
     case Table::kUnrelayed:
     case Table::kNeeded:
+    case Table::kRelayIndex:
       return false;
   }
   return false;  // of a version that has more tables
 }
 
-SnapshotPage ReadSnapshotPage(const StoreView& store, std::string_view after, uint64_t bytes_max) {
+SnapshotPage ReadSnapshotPage(const StoreView& store, std::string_view after, uint64_t bytes_max,
+                              SnapshotTables tables) {
   SnapshotPage page;
   page.is_last = true;
   std::string first(after);
   if (!after.empty()) first.push_back('\0');
   store.Scan(first, "", [&](std::string_view key, std::string_view value) {
-    if (!GoesAlong(TableOf(key))) return true;
+    if (tables != SnapshotTables::kAll && !GoesAlong(TableOf(key))) return true;
     const size_t bytes = 2 * kSizeBytes + key.size() + value.size();
     if (page.count > 0 && page.rows.size() + bytes > bytes_max) {
       page.is_last = false;
@@ -129,9 +131,9 @@ std::string InstalledThrough(const StoreView& store) {
   return last.has_value() ? std::move(last->first) : std::string();
 }
 
-Status InstallSnapshotPage(std::string_view rows, Store* store) {
+Status InstallSnapshotPage(std::string_view rows, Store* store, SnapshotTables tables) {
   WriteBatch batch;
-  RETURN_IF_ERROR(ReadRows(rows, &batch));
+  RETURN_IF_ERROR(ReadRows(rows, tables, &batch));
   return store->Write(batch);
 }
 

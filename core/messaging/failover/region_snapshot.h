@@ -26,13 +26,17 @@ struct SnapshotPage {
   bool is_last = false;
 };
 // Rows after the key `after` (empty: from the first on), at most about `bytes_max`, but one.
-SnapshotPage ReadSnapshotPage(const StoreView& store, std::string_view after, uint64_t bytes_max);
+// A node that copies a peer of its own region takes all tables.
+enum class SnapshotTables : uint8_t { kForAnotherRegion, kAll };
+SnapshotPage ReadSnapshotPage(const StoreView& store, std::string_view after, uint64_t bytes_max,
+                              SnapshotTables tables = SnapshotTables::kForAnotherRegion);
 
 // What is installed and how far, from a page to the next: the last key that `store` has. Empty: no
 // row yet.
 std::string InstalledThrough(const StoreView& store);
 // Writes a page, as one batch. kCorrupt, and nothing is written, when it is none.
-Status InstallSnapshotPage(std::string_view rows, Store* store);
+Status InstallSnapshotPage(std::string_view rows, Store* store,
+                           SnapshotTables tables = SnapshotTables::kForAnotherRegion);
 // After the last page: what waits in the region `from` waits there still, and not in `self`, which
 // the store is for; and the relay log has none of the entries that the store has. One batch, and
 // nothing when it is done already. What is installed is durable after the next Flush.

@@ -207,6 +207,8 @@ std::string_view TableName(Table table) {
       return "clock";
     case Table::kNeeded:
       return "needed";
+    case Table::kRelayIndex:
+      return "relay_index";
   }
   return "unknown";
 }
@@ -369,6 +371,9 @@ std::string RetentionKey() {
 }
 std::string ClockKey() {
   return KeyWriter(ShardId(0), Table::kClock, 0).Take();
+}
+std::string RelayIndexKey(ShardId shard) {
+  return KeyWriter(shard, Table::kRelayIndex, 0).Take();
 }
 std::string TakeoversKey() {
   return KeyWriter(ShardId(0), Table::kTakeovers, 0).Take();

@@ -47,6 +47,7 @@
 //   46 reconciled    stream                          how far its heir has read it beyond the cut
 //   47 needed        stream                          the shard serves once that is applied so far
 //   48 clock         -                               the region's ClockHistory; in shard 0
+//   49 relay_index   -                               how far the shard's relay stream is applied
 //
 // Design sections 4 to 6, docs/formats.md.
 #pragma once
@@ -103,6 +104,7 @@ enum class Table : uint8_t {
   kReconciled = 46,
   kNeeded = 47,
   kClock = 48,
+  kRelayIndex = 49,
 };
 inline constexpr std::array kReplicatedTables = {
     Table::kAccount,  Table::kName,         Table::kMember,       Table::kGroupMessage,
@@ -154,6 +156,7 @@ std::string IdsThroughKey(StreamId stream);
 std::string ReportKey(Incarnation role);
 std::string RetentionKey();
 std::string ClockKey();
+std::string RelayIndexKey(ShardId shard);
 std::string TakeoversKey();
 std::string ActsByKey(ShardId shard);
 std::string FreezeKey();

@@ -1,4 +1,4 @@
-#include "cli/failover/dead_region.h"
+#include "daemon/failover/dead_region.h"
 
 #include <fmt/format.h>
 #include <sys/time.h>
@@ -8,13 +8,19 @@
 #include <cerrno>
 #include <utility>
 
-#include "cli/queue/queue.h"
 #include "coordination/registry/registry.h"
 #include "core/io/clock.h"
 #include "core/io/files.h"
 #include "core/io/socket_address.h"
+#include "daemon/failover/ask_replicas.h"
+#include "replicator/relay_streams/relay_record.h"
 
-namespace homeport::cli {
+namespace homeport::router {
+
+using core::ClusterConfig;
+using core::Result;
+using core::Status;
+
 namespace {
 
 using quorum_queue::Grant;
@@ -105,6 +111,7 @@ Result<DeadRegion> AskItsReplicas(core::Context& context, const core::RegionConf
   std::map<core::StreamId, uint64_t> held;
   for (const auto& [slot, answer] : serving) {
     for (const quorum_queue::StreamStatus& stream : answer.streams) {
+      if (replicator::IsRelayStream(stream.stream)) continue;  // It holds only copies.
       uint64_t& committed = dead.committed[stream.stream];
       committed = std::max(committed, stream.committed.value());
       uint64_t& trimmed = dead.trimmed[stream.stream];
@@ -157,4 +164,4 @@ Result<StreamWriters> CloseStreams(core::Context& context, const ClusterConfig& 
   return writers;
 }
 
-}  // namespace homeport::cli
+}  // namespace homeport::router

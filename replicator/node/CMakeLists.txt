@@ -1,0 +1,1 @@
+homeport_folder(PLANTED USES replicator/relay_streams quorum_queue/repair)

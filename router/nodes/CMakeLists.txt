@@ -1,0 +1,1 @@
+homeport_folder(PLANTED USES router/gateway replicator/node)
