@@ -63,6 +63,18 @@ groups:
         expr: homeport_region_away_streams > 0
         for: 1m
         annotations: {summary: "{{ $labels.region }} no longer keeps entries for {{ $labels.from }}"}
+      - alert: NodeDown
+        expr: homeport_region_node_down == 1
+        for: 1m
+        annotations: {summary: "node {{ $labels.node }} of {{ $labels.region }} sends no heartbeats to {{ $labels.instance }}"}
+      - alert: NodeBehind
+        expr: homeport_region_node_lag_entries > 10000
+        for: 1m
+        annotations: {summary: "node {{ $labels.node }} of {{ $labels.region }} is {{ $value }} entries behind"}
+      - alert: RegionalStoreDown
+        expr: homeport_region_problem{cause="regional_store"} == 1
+        for: 1m
+        annotations: {summary: "the node of {{ $labels.region }} at {{ $labels.instance }} cannot use the regional store"}
       - alert: ReplicaFull
         expr: homeport_replica_full == 1
         for: 1m

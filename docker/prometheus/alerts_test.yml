@@ -245,6 +245,57 @@ tests:
               summary: "sh no longer keeps entries for hk"
       - {alertname: RegionAway, eval_time: 3m, exp_alerts: []}
 
+  - name: NodeDown
+    interval: 1m
+    input_series:
+      - series: homeport_region_node_down{region="sh", node="2", instance="10.77.1.11:7101"}
+        values: 0 1 1 0
+      - series: homeport_region_node_down{region="sh", node="3", instance="10.77.1.11:7101"}
+        values: 0 0 0 0
+    alert_rule_test:
+      - {alertname: NodeDown, eval_time: 1m55s, exp_alerts: []}
+      - alertname: NodeDown
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {region: sh, node: "2", instance: "10.77.1.11:7101"}
+            exp_annotations:
+              summary: "node 2 of sh sends no heartbeats to 10.77.1.11:7101"
+      - {alertname: NodeDown, eval_time: 3m, exp_alerts: []}
+
+  - name: NodeBehind
+    interval: 1m
+    input_series:
+      - series: homeport_region_node_lag_entries{region="sh", node="2"}
+        values: 0 10001 10001 0
+      - series: homeport_region_node_lag_entries{region="sh", node="3"}
+        values: 0 10000 10000 0
+    alert_rule_test:
+      - {alertname: NodeBehind, eval_time: 1m55s, exp_alerts: []}
+      - alertname: NodeBehind
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {region: sh, node: "2"}
+            exp_annotations:
+              summary: "node 2 of sh is 10001 entries behind"
+      - {alertname: NodeBehind, eval_time: 3m, exp_alerts: []}
+
+  - name: RegionalStoreDown
+    interval: 1m
+    input_series:
+      - series: homeport_region_problem{region="sh", cause="regional_store", instance="10.77.1.11:7101"}
+        values: 0 1 1 0
+      - series: homeport_region_problem{region="sh", cause="clock", instance="10.77.1.11:7101"}
+        values: 0 1 1 0
+    alert_rule_test:
+      - {alertname: RegionalStoreDown, eval_time: 1m55s, exp_alerts: []}
+      - alertname: RegionalStoreDown
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {region: sh, cause: regional_store, instance: "10.77.1.11:7101"}
+            exp_annotations:
+              summary: "the node of sh at 10.77.1.11:7101 cannot use the regional store"
+      - {alertname: RegionalStoreDown, eval_time: 3m, exp_alerts: []}
+
   - name: ReplicaFull
     interval: 1m
     input_series:
