@@ -17,7 +17,8 @@ RUN apt-get update -qq \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/*.log \
  && useradd --system --uid 990 --home-dir /data --shell /usr/sbin/nologin homeport \
  && mkdir -p /data /etc/homeport && chown homeport: /data
-COPY docker/healthcheck.sh docker/init.sh docker/addresses.awk /usr/share/homeport/
+COPY docker/healthcheck.sh docker/init.sh docker/addresses.awk docker/node-addresses.awk \
+     /usr/share/homeport/
 ENV HOMEPORT_CONFIG=/etc/homeport/cluster.toml
 USER homeport
 WORKDIR /data

@@ -1,4 +1,4 @@
-# Gives the processes of a cluster.toml of `homeport init --wan`, all on 127.0.0.1, the addresses of compose.yaml:
+# Gives the processes of a cluster.toml of `homeport init --wan`, all on 127.0.0.1, the addresses of compose.daemons.yaml:
 # net.<region><zone>.<who>. Two passes over the same file: awk -v net=10.77 -f addresses.awk cluster.toml cluster.toml
 
 function host(region, zone, who) { return net "." region zone "." who }
@@ -13,7 +13,7 @@ pass == 1 {
   if (at != "" && /127\.0\.0\.1:/) of_port[port($0)] = at
   next
 }
-# The store that all three regions share is the etcd of compose.yaml.
+# The store that all three regions share is the etcd of compose.daemons.yaml.
 /^\[/ { store = $0 == "[coordination]" }
 store && /^kind = / { print "kind = \"etcd\""; next }
 store && /^endpoints = / {

@@ -1,218 +1,69 @@
-# Three regions, each with three zones: a replica in every zone, the region's daemon and a gateway in zone a. Regions reach one
-# another through the WAN box alone; besides, their daemons share the network of the coordination store, $HOMEPORT_NET.40, which is never
-# cut. Addresses are $HOMEPORT_NET.<region><zone>.<who>, with 2 the WAN box, 3 Prometheus, 10 the daemon, 11 the replica, 12 the gateway;
-# ports are those of `homeport init --base-port 7100`. What $HOMEPORT_NET is says .env, or the environment.
-# README.md tells how to use it.
+# Three regions with three zones each. Every zone has a node, a replica and a member of the region's
+# etcd, and zone a also has a standalone gateway. README.md tells how to use the cluster.
+#
+# Each region has one network, so regions reach each other only through the WAN emulator. An address
+# is $HOMEPORT_NET.<region>.<zone><role>, where the role is 1 for the node, 2 for the replica, 3 for
+# etcd and 4 for the gateway. node-addresses.awk writes the same addresses into cluster.toml. The
+# nodes also share the network of the global etcd, $HOMEPORT_NET.40.
 version: "3.8"
 
-x-common: &common
+x-config: &config config:/etc/homeport:ro
+
+x-homeport: &homeport
   image: homeport:latest
   restart: unless-stopped
   stop_grace_period: 15s
+  depends_on: {init: {condition: service_completed_successfully}}
 
+# Member number MEMBER of the etcd whose members are SUBNET.13, SUBNET.23 and SUBNET.33.
 x-etcd: &etcd
   image: homeport-etcd:latest
   restart: unless-stopped
   stop_grace_period: 15s
+  command:
+    - sh
+    - -c
+    - >-
+      url=http://$$SUBNET.$${MEMBER}3;
+      exec etcd --name $$MEMBER --initial-cluster-token $$SUBNET --auto-compaction-retention 1h
+      --listen-peer-urls $$url:2380 --initial-advertise-peer-urls $$url:2380
+      --listen-client-urls $$url:2379 --advertise-client-urls $$url:2379 --initial-cluster
+      1=http://$$SUBNET.13:2380,2=http://$$SUBNET.23:2380,3=http://$$SUBNET.33:2380
 
 services:
+  # Node 1 of each region gets the directory that `homeport init` formats, and converts it. The
+  # other nodes start on empty volumes and copy their rows.
   init:
     image: homeport:latest
     user: root
     network_mode: none
-    command: ["/usr/share/homeport/init.sh"]
+    command: ["/usr/share/homeport/init.sh", "--nodes"]
     environment: {HOMEPORT_NET: "$HOMEPORT_NET"}
     healthcheck: {disable: true}
     volumes:
       - config:/etc/homeport
-      - sh:/data/sh
+      - sh-node-1:/data/sh
       - sh-replica-1:/data/sh/replica-1
       - sh-replica-2:/data/sh/replica-2
       - sh-replica-3:/data/sh/replica-3
-      - hk:/data/hk
+      - hk-node-1:/data/hk
       - hk-replica-1:/data/hk/replica-1
       - hk-replica-2:/data/hk/replica-2
       - hk-replica-3:/data/hk/replica-3
-      - ca:/data/ca
+      - ca-node-1:/data/ca
       - ca-replica-1:/data/ca/replica-1
       - ca-replica-2:/data/ca/replica-2
       - ca-replica-3:/data/ca/replica-3
 
   wan:
-    <<: *common
-    command: ["homeport-wan", "--cluster", "/etc/homeport/cluster.toml", "--config", "/etc/homeport/wan.toml"]
-    depends_on: {init: {condition: service_completed_successfully}}
+    <<: *homeport
+    command: homeport-wan --cluster /etc/homeport/cluster.toml --config /etc/homeport/wan.toml
     healthcheck: {disable: true}
-    volumes: ["config:/etc/homeport:ro"]
+    volumes: [*config]
     networks:
-      sh-a: {ipv4_address: $HOMEPORT_NET.11.2}
-      sh-b: {ipv4_address: $HOMEPORT_NET.12.2}
-      sh-c: {ipv4_address: $HOMEPORT_NET.13.2}
-      hk-a: {ipv4_address: $HOMEPORT_NET.21.2}
-      hk-b: {ipv4_address: $HOMEPORT_NET.22.2}
-      hk-c: {ipv4_address: $HOMEPORT_NET.23.2}
-      ca-a: {ipv4_address: $HOMEPORT_NET.31.2}
-      ca-b: {ipv4_address: $HOMEPORT_NET.32.2}
-      ca-c: {ipv4_address: $HOMEPORT_NET.33.2}
-
-  sh:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "sh", "--role", "region"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.11.10:7101"}
-    volumes: ["config:/etc/homeport:ro", "sh:/data/sh"]
-    networks:
-      sh-a: {ipv4_address: $HOMEPORT_NET.11.10}
-      sh-b: {ipv4_address: $HOMEPORT_NET.12.10}
-      sh-c: {ipv4_address: $HOMEPORT_NET.13.10}
-      coordination: {ipv4_address: $HOMEPORT_NET.40.10}
-
-  sh-replica-1:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "sh", "--role", "replica", "--replica", "1"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.11.11:7104"}
-    volumes: ["config:/etc/homeport:ro", "sh-replica-1:/data/sh/replica-1"]
-    networks: {sh-a: {ipv4_address: $HOMEPORT_NET.11.11}}
-
-  sh-replica-2:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "sh", "--role", "replica", "--replica", "2"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.12.11:7106"}
-    volumes: ["config:/etc/homeport:ro", "sh-replica-2:/data/sh/replica-2"]
-    networks: {sh-b: {ipv4_address: $HOMEPORT_NET.12.11}}
-
-  sh-replica-3:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "sh", "--role", "replica", "--replica", "3"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.13.11:7108"}
-    volumes: ["config:/etc/homeport:ro", "sh-replica-3:/data/sh/replica-3"]
-    networks: {sh-c: {ipv4_address: $HOMEPORT_NET.13.11}}
-
-  sh-gateway:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "sh", "--role", "gateway",
-              "--gateway", "tcp://$HOMEPORT_NET.11.12:7200", "--api", "$HOMEPORT_NET.11.12:7201", "--http", "$HOMEPORT_NET.11.12:7202"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.11.12:7202"}
-    volumes: ["config:/etc/homeport:ro"]
-    networks: {sh-a: {ipv4_address: $HOMEPORT_NET.11.12}}
-
-  hk:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "hk", "--role", "region"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.21.10:7110"}
-    volumes: ["config:/etc/homeport:ro", "hk:/data/hk"]
-    networks:
-      hk-a: {ipv4_address: $HOMEPORT_NET.21.10}
-      hk-b: {ipv4_address: $HOMEPORT_NET.22.10}
-      hk-c: {ipv4_address: $HOMEPORT_NET.23.10}
-      coordination: {ipv4_address: $HOMEPORT_NET.40.20}
-
-  hk-replica-1:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "hk", "--role", "replica", "--replica", "1"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.21.11:7113"}
-    volumes: ["config:/etc/homeport:ro", "hk-replica-1:/data/hk/replica-1"]
-    networks: {hk-a: {ipv4_address: $HOMEPORT_NET.21.11}}
-
-  hk-replica-2:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "hk", "--role", "replica", "--replica", "2"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.22.11:7115"}
-    volumes: ["config:/etc/homeport:ro", "hk-replica-2:/data/hk/replica-2"]
-    networks: {hk-b: {ipv4_address: $HOMEPORT_NET.22.11}}
-
-  hk-replica-3:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "hk", "--role", "replica", "--replica", "3"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.23.11:7117"}
-    volumes: ["config:/etc/homeport:ro", "hk-replica-3:/data/hk/replica-3"]
-    networks: {hk-c: {ipv4_address: $HOMEPORT_NET.23.11}}
-
-  hk-gateway:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "hk", "--role", "gateway",
-              "--gateway", "tcp://$HOMEPORT_NET.21.12:7200", "--api", "$HOMEPORT_NET.21.12:7201", "--http", "$HOMEPORT_NET.21.12:7202"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.21.12:7202"}
-    volumes: ["config:/etc/homeport:ro"]
-    networks: {hk-a: {ipv4_address: $HOMEPORT_NET.21.12}}
-
-  ca:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "ca", "--role", "region"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.31.10:7119"}
-    volumes: ["config:/etc/homeport:ro", "ca:/data/ca"]
-    networks:
-      ca-a: {ipv4_address: $HOMEPORT_NET.31.10}
-      ca-b: {ipv4_address: $HOMEPORT_NET.32.10}
-      ca-c: {ipv4_address: $HOMEPORT_NET.33.10}
-      coordination: {ipv4_address: $HOMEPORT_NET.40.30}
-
-  ca-replica-1:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "ca", "--role", "replica", "--replica", "1"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.31.11:7122"}
-    volumes: ["config:/etc/homeport:ro", "ca-replica-1:/data/ca/replica-1"]
-    networks: {ca-a: {ipv4_address: $HOMEPORT_NET.31.11}}
-
-  ca-replica-2:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "ca", "--role", "replica", "--replica", "2"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.32.11:7124"}
-    volumes: ["config:/etc/homeport:ro", "ca-replica-2:/data/ca/replica-2"]
-    networks: {ca-b: {ipv4_address: $HOMEPORT_NET.32.11}}
-
-  ca-replica-3:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "ca", "--role", "replica", "--replica", "3"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.33.11:7126"}
-    volumes: ["config:/etc/homeport:ro", "ca-replica-3:/data/ca/replica-3"]
-    networks: {ca-c: {ipv4_address: $HOMEPORT_NET.33.11}}
-
-  ca-gateway:
-    <<: *common
-    command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "ca", "--role", "gateway",
-              "--gateway", "tcp://$HOMEPORT_NET.31.12:7200", "--api", "$HOMEPORT_NET.31.12:7201", "--http", "$HOMEPORT_NET.31.12:7202"]
-    depends_on: {init: {condition: service_completed_successfully}}
-    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.31.12:7202"}
-    volumes: ["config:/etc/homeport:ro"]
-    networks: {ca-a: {ipv4_address: $HOMEPORT_NET.31.12}}
-
-  etcd-1:
-    <<: *etcd
-    command: ["etcd", "--name", "etcd-1", "--initial-cluster", "etcd-1=http://$HOMEPORT_NET.40.11:2380,etcd-2=http://$HOMEPORT_NET.40.12:2380,etcd-3=http://$HOMEPORT_NET.40.13:2380",
-              "--listen-peer-urls", "http://$HOMEPORT_NET.40.11:2380", "--initial-advertise-peer-urls", "http://$HOMEPORT_NET.40.11:2380",
-              "--listen-client-urls", "http://$HOMEPORT_NET.40.11:2379", "--advertise-client-urls", "http://$HOMEPORT_NET.40.11:2379"]
-    volumes: ["etcd-1:/var/lib/etcd"]
-    networks: {coordination: {ipv4_address: $HOMEPORT_NET.40.11}}
-
-  etcd-2:
-    <<: *etcd
-    command: ["etcd", "--name", "etcd-2", "--initial-cluster", "etcd-1=http://$HOMEPORT_NET.40.11:2380,etcd-2=http://$HOMEPORT_NET.40.12:2380,etcd-3=http://$HOMEPORT_NET.40.13:2380",
-              "--listen-peer-urls", "http://$HOMEPORT_NET.40.12:2380", "--initial-advertise-peer-urls", "http://$HOMEPORT_NET.40.12:2380",
-              "--listen-client-urls", "http://$HOMEPORT_NET.40.12:2379", "--advertise-client-urls", "http://$HOMEPORT_NET.40.12:2379"]
-    volumes: ["etcd-2:/var/lib/etcd"]
-    networks: {coordination: {ipv4_address: $HOMEPORT_NET.40.12}}
-
-  etcd-3:
-    <<: *etcd
-    command: ["etcd", "--name", "etcd-3", "--initial-cluster", "etcd-1=http://$HOMEPORT_NET.40.11:2380,etcd-2=http://$HOMEPORT_NET.40.12:2380,etcd-3=http://$HOMEPORT_NET.40.13:2380",
-              "--listen-peer-urls", "http://$HOMEPORT_NET.40.13:2380", "--initial-advertise-peer-urls", "http://$HOMEPORT_NET.40.13:2380",
-              "--listen-client-urls", "http://$HOMEPORT_NET.40.13:2379", "--advertise-client-urls", "http://$HOMEPORT_NET.40.13:2379"]
-    volumes: ["etcd-3:/var/lib/etcd"]
-    networks: {coordination: {ipv4_address: $HOMEPORT_NET.40.13}}
+      sh: {ipv4_address: $HOMEPORT_NET.1.2}
+      hk: {ipv4_address: $HOMEPORT_NET.2.2}
+      ca: {ipv4_address: $HOMEPORT_NET.3.2}
 
   prometheus:
     image: homeport-prometheus:latest
@@ -221,43 +72,276 @@ services:
     volumes: ["prometheus:/var/lib/prometheus"]
     ports: ["127.0.0.1:$HOMEPORT_PROMETHEUS_PORT:9090"]
     networks:
-      sh-a: {ipv4_address: $HOMEPORT_NET.11.3}
-      sh-b: {ipv4_address: $HOMEPORT_NET.12.3}
-      sh-c: {ipv4_address: $HOMEPORT_NET.13.3}
-      hk-a: {ipv4_address: $HOMEPORT_NET.21.3}
-      hk-b: {ipv4_address: $HOMEPORT_NET.22.3}
-      hk-c: {ipv4_address: $HOMEPORT_NET.23.3}
-      ca-a: {ipv4_address: $HOMEPORT_NET.31.3}
-      ca-b: {ipv4_address: $HOMEPORT_NET.32.3}
-      ca-c: {ipv4_address: $HOMEPORT_NET.33.3}
+      sh: {ipv4_address: $HOMEPORT_NET.1.3}
+      hk: {ipv4_address: $HOMEPORT_NET.2.3}
+      ca: {ipv4_address: $HOMEPORT_NET.3.3}
+
+  # The global coordination store.
+  etcd-1:
+    <<: *etcd
+    environment: {SUBNET: "$HOMEPORT_NET.40", MEMBER: 1}
+    volumes: ["etcd-1:/var/lib/etcd"]
+    networks: {coordination: {ipv4_address: $HOMEPORT_NET.40.13}}
+  etcd-2:
+    <<: *etcd
+    environment: {SUBNET: "$HOMEPORT_NET.40", MEMBER: 2}
+    volumes: ["etcd-2:/var/lib/etcd"]
+    networks: {coordination: {ipv4_address: $HOMEPORT_NET.40.23}}
+  etcd-3:
+    <<: *etcd
+    environment: {SUBNET: "$HOMEPORT_NET.40", MEMBER: 3}
+    volumes: ["etcd-3:/var/lib/etcd"]
+    networks: {coordination: {ipv4_address: $HOMEPORT_NET.40.33}}
+
+  # Zone a of sh.
+  sh-node-1:
+    <<: *homeport
+    command: homeportd --region sh --role node --node 1
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.11:7101"}
+    volumes: [*config, "sh-node-1:/data/sh"]
+    networks:
+      sh: {ipv4_address: $HOMEPORT_NET.1.11}
+      coordination: {ipv4_address: $HOMEPORT_NET.40.111}
+  sh-replica-1:
+    <<: *homeport
+    command: homeportd --region sh --role replica --replica 1
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.12:7104"}
+    volumes: [*config, "sh-replica-1:/data/sh/replica-1"]
+    networks: {sh: {ipv4_address: $HOMEPORT_NET.1.12}}
+  sh-etcd-1:
+    <<: *etcd
+    environment: {SUBNET: "$HOMEPORT_NET.1", MEMBER: 1}
+    volumes: ["sh-etcd-1:/var/lib/etcd"]
+    networks: {sh: {ipv4_address: $HOMEPORT_NET.1.13}}
+  sh-gateway:
+    <<: *homeport
+    command: >-
+      homeportd --region sh --role gateway --gateway tcp://$HOMEPORT_NET.1.14:7200
+      --api $HOMEPORT_NET.1.14:7201 --http $HOMEPORT_NET.1.14:7202
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.14:7202"}
+    volumes: [*config]
+    networks: {sh: {ipv4_address: $HOMEPORT_NET.1.14}}
+
+  # Zone b of sh.
+  sh-node-2:
+    <<: *homeport
+    command: homeportd --region sh --role node --node 2
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.21:7101"}
+    volumes: [*config, "sh-node-2:/data"]
+    networks:
+      sh: {ipv4_address: $HOMEPORT_NET.1.21}
+      coordination: {ipv4_address: $HOMEPORT_NET.40.112}
+  sh-replica-2:
+    <<: *homeport
+    command: homeportd --region sh --role replica --replica 2
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.22:7104"}
+    volumes: [*config, "sh-replica-2:/data/sh/replica-2"]
+    networks: {sh: {ipv4_address: $HOMEPORT_NET.1.22}}
+  sh-etcd-2:
+    <<: *etcd
+    environment: {SUBNET: "$HOMEPORT_NET.1", MEMBER: 2}
+    volumes: ["sh-etcd-2:/var/lib/etcd"]
+    networks: {sh: {ipv4_address: $HOMEPORT_NET.1.23}}
+
+  # Zone c of sh.
+  sh-node-3:
+    <<: *homeport
+    command: homeportd --region sh --role node --node 3
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.31:7101"}
+    volumes: [*config, "sh-node-3:/data"]
+    networks:
+      sh: {ipv4_address: $HOMEPORT_NET.1.31}
+      coordination: {ipv4_address: $HOMEPORT_NET.40.113}
+  sh-replica-3:
+    <<: *homeport
+    command: homeportd --region sh --role replica --replica 3
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.32:7104"}
+    volumes: [*config, "sh-replica-3:/data/sh/replica-3"]
+    networks: {sh: {ipv4_address: $HOMEPORT_NET.1.32}}
+  sh-etcd-3:
+    <<: *etcd
+    environment: {SUBNET: "$HOMEPORT_NET.1", MEMBER: 3}
+    volumes: ["sh-etcd-3:/var/lib/etcd"]
+    networks: {sh: {ipv4_address: $HOMEPORT_NET.1.33}}
+
+  # Zone a of hk.
+  hk-node-1:
+    <<: *homeport
+    command: homeportd --region hk --role node --node 1
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.11:7101"}
+    volumes: [*config, "hk-node-1:/data/hk"]
+    networks:
+      hk: {ipv4_address: $HOMEPORT_NET.2.11}
+      coordination: {ipv4_address: $HOMEPORT_NET.40.121}
+  hk-replica-1:
+    <<: *homeport
+    command: homeportd --region hk --role replica --replica 1
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.12:7104"}
+    volumes: [*config, "hk-replica-1:/data/hk/replica-1"]
+    networks: {hk: {ipv4_address: $HOMEPORT_NET.2.12}}
+  hk-etcd-1:
+    <<: *etcd
+    environment: {SUBNET: "$HOMEPORT_NET.2", MEMBER: 1}
+    volumes: ["hk-etcd-1:/var/lib/etcd"]
+    networks: {hk: {ipv4_address: $HOMEPORT_NET.2.13}}
+  hk-gateway:
+    <<: *homeport
+    command: >-
+      homeportd --region hk --role gateway --gateway tcp://$HOMEPORT_NET.2.14:7200
+      --api $HOMEPORT_NET.2.14:7201 --http $HOMEPORT_NET.2.14:7202
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.14:7202"}
+    volumes: [*config]
+    networks: {hk: {ipv4_address: $HOMEPORT_NET.2.14}}
+
+  # Zone b of hk.
+  hk-node-2:
+    <<: *homeport
+    command: homeportd --region hk --role node --node 2
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.21:7101"}
+    volumes: [*config, "hk-node-2:/data"]
+    networks:
+      hk: {ipv4_address: $HOMEPORT_NET.2.21}
+      coordination: {ipv4_address: $HOMEPORT_NET.40.122}
+  hk-replica-2:
+    <<: *homeport
+    command: homeportd --region hk --role replica --replica 2
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.22:7104"}
+    volumes: [*config, "hk-replica-2:/data/hk/replica-2"]
+    networks: {hk: {ipv4_address: $HOMEPORT_NET.2.22}}
+  hk-etcd-2:
+    <<: *etcd
+    environment: {SUBNET: "$HOMEPORT_NET.2", MEMBER: 2}
+    volumes: ["hk-etcd-2:/var/lib/etcd"]
+    networks: {hk: {ipv4_address: $HOMEPORT_NET.2.23}}
+
+  # Zone c of hk.
+  hk-node-3:
+    <<: *homeport
+    command: homeportd --region hk --role node --node 3
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.31:7101"}
+    volumes: [*config, "hk-node-3:/data"]
+    networks:
+      hk: {ipv4_address: $HOMEPORT_NET.2.31}
+      coordination: {ipv4_address: $HOMEPORT_NET.40.123}
+  hk-replica-3:
+    <<: *homeport
+    command: homeportd --region hk --role replica --replica 3
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.32:7104"}
+    volumes: [*config, "hk-replica-3:/data/hk/replica-3"]
+    networks: {hk: {ipv4_address: $HOMEPORT_NET.2.32}}
+  hk-etcd-3:
+    <<: *etcd
+    environment: {SUBNET: "$HOMEPORT_NET.2", MEMBER: 3}
+    volumes: ["hk-etcd-3:/var/lib/etcd"]
+    networks: {hk: {ipv4_address: $HOMEPORT_NET.2.33}}
+
+  # Zone a of ca.
+  ca-node-1:
+    <<: *homeport
+    command: homeportd --region ca --role node --node 1
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.11:7101"}
+    volumes: [*config, "ca-node-1:/data/ca"]
+    networks:
+      ca: {ipv4_address: $HOMEPORT_NET.3.11}
+      coordination: {ipv4_address: $HOMEPORT_NET.40.131}
+  ca-replica-1:
+    <<: *homeport
+    command: homeportd --region ca --role replica --replica 1
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.12:7104"}
+    volumes: [*config, "ca-replica-1:/data/ca/replica-1"]
+    networks: {ca: {ipv4_address: $HOMEPORT_NET.3.12}}
+  ca-etcd-1:
+    <<: *etcd
+    environment: {SUBNET: "$HOMEPORT_NET.3", MEMBER: 1}
+    volumes: ["ca-etcd-1:/var/lib/etcd"]
+    networks: {ca: {ipv4_address: $HOMEPORT_NET.3.13}}
+  ca-gateway:
+    <<: *homeport
+    command: >-
+      homeportd --region ca --role gateway --gateway tcp://$HOMEPORT_NET.3.14:7200
+      --api $HOMEPORT_NET.3.14:7201 --http $HOMEPORT_NET.3.14:7202
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.14:7202"}
+    volumes: [*config]
+    networks: {ca: {ipv4_address: $HOMEPORT_NET.3.14}}
+
+  # Zone b of ca.
+  ca-node-2:
+    <<: *homeport
+    command: homeportd --region ca --role node --node 2
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.21:7101"}
+    volumes: [*config, "ca-node-2:/data"]
+    networks:
+      ca: {ipv4_address: $HOMEPORT_NET.3.21}
+      coordination: {ipv4_address: $HOMEPORT_NET.40.132}
+  ca-replica-2:
+    <<: *homeport
+    command: homeportd --region ca --role replica --replica 2
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.22:7104"}
+    volumes: [*config, "ca-replica-2:/data/ca/replica-2"]
+    networks: {ca: {ipv4_address: $HOMEPORT_NET.3.22}}
+  ca-etcd-2:
+    <<: *etcd
+    environment: {SUBNET: "$HOMEPORT_NET.3", MEMBER: 2}
+    volumes: ["ca-etcd-2:/var/lib/etcd"]
+    networks: {ca: {ipv4_address: $HOMEPORT_NET.3.23}}
+
+  # Zone c of ca.
+  ca-node-3:
+    <<: *homeport
+    command: homeportd --region ca --role node --node 3
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.31:7101"}
+    volumes: [*config, "ca-node-3:/data"]
+    networks:
+      ca: {ipv4_address: $HOMEPORT_NET.3.31}
+      coordination: {ipv4_address: $HOMEPORT_NET.40.133}
+  ca-replica-3:
+    <<: *homeport
+    command: homeportd --region ca --role replica --replica 3
+    environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.32:7104"}
+    volumes: [*config, "ca-replica-3:/data/ca/replica-3"]
+    networks: {ca: {ipv4_address: $HOMEPORT_NET.3.32}}
+  ca-etcd-3:
+    <<: *etcd
+    environment: {SUBNET: "$HOMEPORT_NET.3", MEMBER: 3}
+    volumes: ["ca-etcd-3:/var/lib/etcd"]
+    networks: {ca: {ipv4_address: $HOMEPORT_NET.3.33}}
 
 networks:
+  sh: {ipam: {config: [{subnet: $HOMEPORT_NET.1.0/24}]}}
+  hk: {ipam: {config: [{subnet: $HOMEPORT_NET.2.0/24}]}}
+  ca: {ipam: {config: [{subnet: $HOMEPORT_NET.3.0/24}]}}
   coordination: {ipam: {config: [{subnet: $HOMEPORT_NET.40.0/24}]}}
-  sh-a: {ipam: {config: [{subnet: $HOMEPORT_NET.11.0/24}]}}
-  sh-b: {ipam: {config: [{subnet: $HOMEPORT_NET.12.0/24}]}}
-  sh-c: {ipam: {config: [{subnet: $HOMEPORT_NET.13.0/24}]}}
-  hk-a: {ipam: {config: [{subnet: $HOMEPORT_NET.21.0/24}]}}
-  hk-b: {ipam: {config: [{subnet: $HOMEPORT_NET.22.0/24}]}}
-  hk-c: {ipam: {config: [{subnet: $HOMEPORT_NET.23.0/24}]}}
-  ca-a: {ipam: {config: [{subnet: $HOMEPORT_NET.31.0/24}]}}
-  ca-b: {ipam: {config: [{subnet: $HOMEPORT_NET.32.0/24}]}}
-  ca-c: {ipam: {config: [{subnet: $HOMEPORT_NET.33.0/24}]}}
 
 volumes:
   config:
+  prometheus:
   etcd-1:
   etcd-2:
   etcd-3:
-  prometheus:
-  sh:
+  sh-node-1:
   sh-replica-1:
+  sh-etcd-1:
+  sh-node-2:
   sh-replica-2:
+  sh-etcd-2:
+  sh-node-3:
   sh-replica-3:
-  hk:
+  sh-etcd-3:
+  hk-node-1:
   hk-replica-1:
+  hk-etcd-1:
+  hk-node-2:
   hk-replica-2:
+  hk-etcd-2:
+  hk-node-3:
   hk-replica-3:
-  ca:
+  hk-etcd-3:
+  ca-node-1:
   ca-replica-1:
+  ca-etcd-1:
+  ca-node-2:
   ca-replica-2:
+  ca-etcd-2:
+  ca-node-3:
   ca-replica-3:
+  ca-etcd-3:

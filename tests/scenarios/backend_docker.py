@@ -1,5 +1,7 @@
-"""The cluster as containers: docker/compose.yaml. Its names are the same as those of processes."""
+"""The cluster as containers: docker/compose.yaml with nodes, and docker/compose.daemons.yaml
+without. Its names are the same as those of processes."""
 
+import itertools
 import json
 import os
 import re
@@ -9,6 +11,7 @@ import tomllib
 import backend_process
 import cluster as c
 import next_life
+import nodes
 import overlay
 import wan
 from scenario import REGIONS
@@ -35,13 +38,14 @@ class DockerBackend(backend_process.ProcessBackend):
         self.containers = {}  # name -> id, once they are made
         self.unplugged = {}  # name -> its address in the network of the coordination store
         self.paused = set()
+        self.compose_file = "compose.yaml" if scenario.nodes else "compose.daemons.yaml"
 
     def compose(self, *args, check=True):
         tool = ["docker-compose"] if os.environ.get("HOMEPORT_COMPOSE") != "plugin" else ["docker", "compose"]
         path = os.path.join(self.root, "overlay.json")
         with open(path, "w") as file:
             json.dump(self.overlay, file, indent=1)
-        done = subprocess.run([*tool, "-p", self.project, "-f", os.path.join(DOCKER, "compose.yaml"), "-f", path, *args], capture_output=True, timeout=600,
+        done = subprocess.run([*tool, "-p", self.project, "-f", os.path.join(DOCKER, self.compose_file), "-f", path, *args], capture_output=True, timeout=600,
                               env=os.environ | {"HOMEPORT_NET": NET, "HOMEPORT_PROMETHEUS_PORT": ""})
         if check and done.returncode != 0:
             raise AssertionError(f"docker-compose {' '.join(args)}: {done.stderr.decode()[-2000:]}")
@@ -75,8 +79,9 @@ class DockerBackend(backend_process.ProcessBackend):
         with open(self.config, "rb") as file:
             self.regions = {region["name"]: region for region in tomllib.load(file)["region"]}
         control = re.search(rb'control = "[^"]+:(\d+)"', self.docker("exec", self.containers["wan"], "cat", f"{overlay.CONFIG}/wan.toml"))
-        self.wan = wan.Wan(f"{NET}.11.2:{control[1].decode()}")
-        self.gateway_apis = {f"{region}-gateway": f"{NET}.{number}1.12:7201" for number, region in enumerate(self.regions, 1)}
+        emulator, gateway = ("1.2", "{}.14") if self.scenario.nodes else ("11.2", "{}1.12")
+        self.wan = wan.Wan(f"{NET}.{emulator}:{control[1].decode()}")
+        self.gateway_apis = {f"{region}-gateway": f"{NET}.{gateway.format(number)}:7201" for number, region in enumerate(self.regions, 1)}
         self.wait_ready(120)
 
     def find_containers(self):
@@ -111,49 +116,105 @@ class DockerBackend(backend_process.ProcessBackend):
 
     def members(self, name):
         """The containers that are it."""
-        return COORDINATOR if name == "coordinator" else (name,)
+        if name.endswith("-store"):
+            return nodes.etcd_members(name.removesuffix("-store"))
+        if name == "coordinator":
+            return COORDINATOR
+        return nodes.zone_members(name, with_etcd=True) or (name,)
 
     def kill(self, name):
         self.down.update(self.members(name))
         self.docker("kill", *(self.containers[one] for one in self.members(name)))
 
+    def terminate(self, name: str) -> None:
+        """Stops the target with SIGTERM, and fails unless it exits cleanly."""
+        members = self.members(name)
+        self.down.update(members)
+        containers = [self.containers[one] for one in members]
+        self.docker("stop", "-t", str(backend_process.STOP_SECONDS), *containers)
+        codes = self.docker("inspect", "-f", "{{.State.ExitCode}}", *containers).decode().split()
+        for one, code in zip(members, codes):
+            # etcd ends by raising the signal again.
+            c.check(code == "0" or "etcd" in one, f"{one} exited with {code} after SIGTERM")
+
     def start_again(self, name, *more):
         members = [one for one in self.members(name) if one in self.down]
-        if not members:
-            return
         self.down.difference_update(members)
-        if self.overlay["services"].get(name, {}).get("image") == overlay.OLD_IMAGE:
-            del self.overlay["services"][name]
-            self.compose("up", "-d", "--no-deps", name)
+        services = self.overlay["services"]
+        old = [one for one in members if services.get(one, {}).get("image") == overlay.OLD_IMAGE]
+        if old:
+            for one in old:
+                del services[one]
+            self.compose("up", "-d", "--no-deps", *old)
             self.find_containers()
-        else:
-            self.docker("start", *(self.containers[one] for one in members))
+        if current := [self.containers[one] for one in members if one not in old]:
+            self.docker("start", *current)
 
     def pause(self, name):
-        self.docker("pause", self.containers[name])
-        self.paused.add(name)
+        self.docker("pause", *(self.containers[one] for one in self.members(name)))
+        self.paused.update(self.members(name))
 
     def resume(self, name):
-        if name in self.paused:
-            self.docker("unpause", self.containers[name])
-            self.paused.discard(name)
+        if members := self.paused.intersection(self.members(name)):
+            self.docker("unpause", *(self.containers[one] for one in members))
+            self.paused -= members
+
+    def convert(self, region: str) -> None:
+        """Replaces the region's daemon with three nodes, and waits until all are ready.
+
+        The nodes and etcd get addresses in the network of zone a, the only one that the standalone
+        gateway has.
+        """
+        subnet = self.regions[region]["http"].rsplit(".", 1)[0]
+        etcd_hosts = [f"{subnet}.{last}" for last in (41, 42, 43)]
+        store = {"kind": "etcd", "endpoints": [f"http://{host}:2379" for host in etcd_hosts]}
+        # overlay.networks derives from these an address that is free in the coordination network.
+        others = [{"gateway": f"tcp://{host}:7100", "http": f"{host}:7101", "api": f"{host}:7102"}
+                  for host in (f"{subnet}.18", f"{subnet}.22")]
+        with open(self.config) as file:
+            text = file.read()
+        ports = itertools.count(max(map(int, re.findall(r'via = ".*:(\d+)"', text))) + 1)
+        text = self.configure_nodes(text, region, store, others,
+                                    lambda via: f"{via.rsplit(':', 1)[0]}:{next(ports)}")
+        self.write_config("cluster.toml", text)
+        hosts = [node["http"] for node in self.regions[region]["node"]]
+        overlay.add_nodes(self.overlay, region, hosts, etcd_hosts)
+        self.compose("up", "-d", *nodes.etcd_members(region))
+        self.terminate(region)
+        self.collect_logs({region: self.containers[region]})
+        self.docker("rm", self.containers[region])
+        self.down.discard(region)
+        self.compose("up", "-d", *nodes.names(region))
+        self.find_containers()
+        self.finish_conversion()
 
     # ---- disks
 
     def lose_disk(self, name):
         """Its volume is empty; it is started on that once as an operator would, and from then on as ever."""
         self.kill(name)
+        if "-node-" in name:
+            self.empty_node_volume(name)
+            self.start_again(name)
+            return
         region, _, number = name.partition("-replica-")
         directory = f"/data/{region}/replica-{number}"
-        host = NET + f".{1 + list(self.regions).index(region)}{number}"
+        address = self.regions[region]["replica"][int(number) - 1]["http"]
+        network = region if self.scenario.nodes else f"{region}-{'abc'[int(number) - 1]}"
         volumes = ["-v", f"{self.project}_{name}:{directory}", "-v", f"{self.project}_{CONFIG}:ro"]
         self.docker("run", "--rm", *volumes, overlay.IMAGE, "sh", "-c", f"rm -r {directory}/*")
-        first = self.docker("run", "-d", "--rm", *volumes, "--network", f"{self.project}_{region}-{'abc'[int(number) - 1]}", "--ip", f"{host}.11",
+        first = self.docker("run", "-d", "--rm", *volumes, "--network", f"{self.project}_{network}", "--ip", address.split(":")[0],
                             overlay.IMAGE, *self.command(name, "--replace")).decode().strip()
-        address = self.regions[region]["replica"][int(number) - 1]["http"]
         c.wait_for(f"{name} has begun anew", lambda: self.answers(address, "/healthz"), 30)
         self.docker("kill", first)
         self.start_again(name)
+
+    def empty_node_volume(self, name: str) -> None:
+        """Deletes all that a stopped node has. For node 1 that is the region's whole directory."""
+        region, _, number = name.partition("-node-")
+        directory = f"/data/{region}" if number == "1" else "/data"
+        self.docker("run", "--rm", "--network", "none", "--volumes-from", self.containers[name],
+                    overlay.IMAGE, "find", directory, "-mindepth", "1", "-delete")
 
     def command(self, name, *more):
         region, _, number = name.partition("-replica-")
@@ -217,6 +278,8 @@ class DockerBackend(backend_process.ProcessBackend):
     def heal(self):
         for name in list(self.unplugged):
             self.plug(name)
+        for name in list(self.paused):
+            self.resume(name)
         for name in self.overlay["volumes"]:
             if "driver_opts" in self.overlay["volumes"][name]:
                 self.free_disk(name)

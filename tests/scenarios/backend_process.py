@@ -1,5 +1,5 @@
 """The cluster as processes of this machine, each started, killed and stopped by its name: sh, sh-replica-1, wan,
-coordinator."""
+coordinator, and in a region with nodes sh-node-1 and sh-store."""
 
 import http.client
 import json
@@ -13,13 +13,17 @@ import threading
 import time
 import tomllib
 import urllib.request
+from collections.abc import Callable
 
 import cluster as c
 import disks
 import next_life
+import nodes
 import wan
+from scenario import REGIONS
 
 DISK_MIB = 600  # of a replica whose disk is to become full
+STOP_SECONDS = 15  # A process must exit this soon after SIGTERM.
 FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
 
 
@@ -49,8 +53,10 @@ class ProcessBackend:
         self.regions = {}  # as in cluster.toml, once there is one
         self.children = {}  # name -> Popen
         self.down = set()  # those that are not started again
-        # Only those that a fault is about.
+        # Without nodes, only those that a fault is about.
         self.gateways = sorted({name for fault in scenario.faults for name in fault.target if name.endswith("-gateway")})
+        if scenario.nodes or any(fault.do == "convert" for fault in scenario.faults):
+            self.gateways = [f"{region}-gateway" for region in REGIONS]
         self.gateway_apis = {}  # name -> address
         self.former = []  # lives of regions that were taken over and came back: "sh-1"
         self.lock = threading.Lock()
@@ -62,7 +68,10 @@ class ProcessBackend:
 
     def start(self):
         os.makedirs(self.logs)
-        subprocess.run([f"{self.old_bin}/homeport", "init", "--data", self.data, "--wan"], capture_output=True, timeout=60)
+        shape = ["--nodes", str(self.scenario.nodes)] if self.scenario.nodes else []
+        made = subprocess.run([f"{self.old_bin}/homeport", "init", "--data", self.data, "--wan",
+                               *shape], capture_output=True, timeout=60)
+        c.check(made.returncode == 0, f"homeport init: {made.stderr.decode()}")
         self.config = os.path.join(self.data, "cluster.toml")
         with open(self.config) as file:
             text = file.read()
@@ -87,6 +96,30 @@ class ProcessBackend:
     def wait_ready(self, seconds=60):
         for region in self.regions.values():
             c.wait_for(f"{region['name']} is ready", lambda: self.answers(region["http"], "/readyz"), seconds)
+        self.await_nodes(seconds)
+        # A fault proves little if it hits a node that is not a primary yet.
+        if self.scenario.cluster.get("placement") != "together":
+            for name in self.node_names():
+                c.wait_for(f"{name} is a primary", lambda: self.is_primary(name), seconds)
+
+    def await_ready(self, name: str, seconds: float = 60) -> None:
+        """Waits for /readyz of the daemons, nodes and replicas that `name` stands for."""
+        addresses = self.metrics_addresses()
+        for one in self.members(name):
+            if one in addresses:
+                c.wait_for(f"{one} is ready", lambda: self.answers(addresses[one], "/readyz"),
+                           seconds)
+
+    def await_nodes(self, seconds: float = 60) -> None:
+        """Waits until every node is caught up and in service."""
+        for name in self.node_names():
+            self.await_ready(name, seconds)
+
+    def is_primary(self, name: str) -> bool:
+        """Returns whether the node says that it is the primary of some shard."""
+        text = self.answers(self.metrics_addresses()[name], "/metrics") or ""
+        own = rf'^homeport_region_node_primaries\{{.*node="{name[-1]}".*\}} [1-9]'
+        return bool(re.search(own, text, re.M))
 
     def stop(self):
         self.stopping.set()
@@ -114,8 +147,18 @@ class ProcessBackend:
 
     def names(self):
         regions = list(self.regions) + self.former
+        with_nodes = [name for name, region in self.regions.items() if "node" in region]
         return ["wan", "coordinator"] + [f"{region}-replica-{number}" for region in regions for number in (1, 2, 3)] + \
-            regions + self.gateways
+            [f"{region}-store" for region in with_nodes] + self.node_names() + \
+            [region for region in regions if region not in with_nodes] + self.gateways
+
+    def node_names(self) -> list[str]:
+        return [node for name, region in self.regions.items() if "node" in region
+                for node in nodes.names(name)]
+
+    def members(self, name: str) -> list[str]:
+        """Returns the processes that a target stands for."""
+        return nodes.zone_members(name, with_etcd=False) or [name]
 
     def command(self, name, *more):
         programs = self.bin if name in self.upgraded else self.old_bin
@@ -124,6 +167,12 @@ class ProcessBackend:
         daemon = [f"{programs}/{'homeportd-planted' if self.scenario.bug else 'homeportd'}", "--config", self.config]
         if name == "coordinator":
             return [*daemon, "--role", "coordinator"]
+        if name.endswith("-store"):
+            region = name.removesuffix("-store")
+            return [*daemon, "--role", "coordinator", "--region", region, *more]
+        if "-node-" in name:
+            region, _, number = name.partition("-node-")
+            return [*daemon, "--region", region, "--role", "node", "--node", number]
         if name in self.gateways:
             ports = ["--gateway", "tcp://127.0.0.1:0", "--api", self.gateway_apis[name], "--http", "127.0.0.1:0"]
             return [*daemon, "--region", name.removesuffix("-gateway"), "--role", "gateway", *ports]
@@ -145,31 +194,107 @@ class ProcessBackend:
                         self.launch(name)
 
     def kill(self, name):
+        self.end(name, signal.SIGKILL)
+
+    def terminate(self, name: str) -> None:
+        """Stops the target with SIGTERM, and fails unless it exits cleanly."""
+        for one, code in self.end(name, signal.SIGTERM).items():
+            c.check(code == 0, f"{one} exited with {code} after SIGTERM")
+
+    def end(self, name: str, how: signal.Signals) -> dict[str, int]:
+        """Signals all processes of the target at once, and returns their exit codes."""
         with self.lock:
-            self.down.add(name)
-            self.children[name].kill()
-            self.children[name].wait()
+            children = {one: self.children[one] for one in self.members(name)}
+            self.down.update(children)
+            for child in children.values():
+                child.send_signal(how)
+            return {one: child.wait(STOP_SECONDS if how == signal.SIGTERM else None)
+                    for one, child in children.items()}
 
     def start_again(self, name, *more):
         with self.lock:
-            if name in self.down:
-                self.down.discard(name)
-                self.upgraded.add(name)
-                self.launch(name, *more)
+            for one in self.members(name):
+                if one in self.down:
+                    self.down.discard(one)
+                    self.upgraded.add(one)
+                    self.launch(one, *more)
+
+    def restart(self, name: str) -> None:
+        """Performs one step of a rolling restart."""
+        self.terminate(name)
+        self.start_again(name)
+        self.await_ready(name)
 
     # A paused one dies by a kill, and is not started meanwhile: resume is harmless for all.
     def pause(self, name):
-        self.children[name].send_signal(signal.SIGSTOP)
+        for one in self.members(name):
+            self.children[one].send_signal(signal.SIGSTOP)
 
     def resume(self, name):
-        self.children[name].send_signal(signal.SIGCONT)
+        for one in self.members(name):
+            self.children[one].send_signal(signal.SIGCONT)
 
     def lose_disk(self, name):
         """Its directory is gone; it is started on an empty one, as an operator would."""
         self.kill(name)
         directory = self.directory(name)
+        if "-node-" in name:
+            shutil.rmtree(directory)
+            os.mkdir(directory)
+            self.start_again(name)
+            return
         os.rename(directory, directory + ".lost")
         self.start_again(name, "--replace")
+
+    # ---- conversion to nodes: docs/zones.md
+
+    def convert(self, region: str) -> None:
+        """Replaces the region's daemon with three nodes, and waits until all are ready."""
+        with open(self.config) as file:
+            text = file.read()
+        # A process that is down has no listener, but its ports are not free.
+        taken = set(re.findall(r"127\.0\.0\.1:\d+", text)) | set(self.gateway_apis.values())
+        candidates = (f"127.0.0.1:{port}" for port in free_ports(len(taken) + 12))
+        free = (address for address in candidates if address not in taken)
+        store = {"kind": "embedded", "endpoints": [f"tcp://{next(free)}"], "http": next(free)}
+        others = [{"gateway": f"tcp://{next(free)}", "http": next(free), "api": next(free)}
+                  for _ in nodes.NUMBERS[1:]]
+        self.configure_nodes(text, region, store, others, lambda _: f"tcp://{next(free)}")
+        self.upgraded.update([f"{region}-store", *nodes.names(region)])
+        with self.lock:
+            self.launch(f"{region}-store", "--new")
+        self.terminate(region)
+        with self.lock:
+            del self.children[region]
+            self.down.discard(region)
+            for name in nodes.names(region):
+                self.launch(name)
+        self.finish_conversion()
+
+    def configure_nodes(self, text: str, region: str, store: dict[str, object],
+                        others: list[dict[str, str]], vias: Callable[[str], str]) -> str:
+        """Adds nodes to cluster.toml and returns its text. Node 1 gets the daemon's addresses."""
+        first = {key: self.regions[region][key] for key in ("gateway", "http", "api")}
+        text = nodes.add_to_config(text, region, store, [first, *others], vias)
+        with open(self.config + ".new", "w") as file:
+            file.write(text)
+        os.rename(file.name, self.config)
+        self.regions = {one["name"]: one for one in tomllib.loads(text)["region"]}
+        return text
+
+    def finish_conversion(self) -> None:
+        """Restarts the WAN emulator, which reads the paths only at its start."""
+        self.kill("wan")
+        self.start_again("wan")
+
+        def wan_responds() -> bool:
+            try:
+                return bool(self.wan("status"))
+            except OSError:
+                return False
+
+        c.wait_for("the WAN emulator responds", wan_responds)
+        self.await_nodes()
 
     # ---- a dead region's next life, as an operator of several machines begins it by hand: docs/operations.md
 
@@ -209,7 +334,7 @@ class ProcessBackend:
         os.rename(file.name, self.clock_file(region))
 
     def environment(self, name):
-        clock = self.clock_file(name.partition("-replica-")[0])
+        clock = self.clock_file(re.sub(r"-(replica|node)-\d+$", "", name))
         bug = {"HOMEPORT_BUG": self.scenario.bug} if self.scenario.bug else {}
         if not os.path.exists(clock):
             return os.environ | bug
@@ -219,8 +344,8 @@ class ProcessBackend:
     # ---- disks
 
     def directory(self, name):
-        region, _, number = name.partition("-replica-")
-        return os.path.join(self.data, region, f"replica-{number}")
+        region, role, number = name.rsplit("-", 2)
+        return os.path.join(self.data, region, f"{role}-{number}")
 
     def give_small_disk(self, name):
         path = self.directory(name)
@@ -261,14 +386,18 @@ class ProcessBackend:
         return self.regions[region]["api"]
 
     def doors(self, region):
-        """Where clients of the region may ask: its daemon, and a gateway if there is one."""
-        return [self.api(region)] + [address for name, address in self.gateway_apis.items() if name == f"{region}-gateway"]
+        """Returns the API addresses of the region's daemon or nodes, and of its gateway if any."""
+        own = [node["api"] for node in self.regions[region].get("node", [])] or [self.api(region)]
+        return own + [address for name, address in self.gateway_apis.items() if name == f"{region}-gateway"]
 
     def metrics_addresses(self):
         """{name: address} of all that has /metrics."""
         addresses = {}
         for name, region in self.regions.items():
-            addresses[name] = region["http"]
+            if "node" not in region:
+                addresses[name] = region["http"]
+            for node in region.get("node", []):
+                addresses[f"{name}-node-{node['node']}"] = node["http"]
             for number, replica in enumerate(region["replica"], 1):
                 addresses[f"{name}-replica-{number}"] = replica["http"]
         return addresses

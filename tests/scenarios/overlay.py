@@ -1,6 +1,8 @@
-"""What a scenario changes of docker/compose.yaml: a second compose file, which docker-compose lays over it."""
+"""What a scenario changes of a compose file in docker/: a second compose file, which docker-compose lays over it."""
 
 import json
+
+import nodes
 
 IMAGE = "homeport:latest"
 TEST_IMAGE = "homeport-test:latest"  # the same, and libfaketime
@@ -10,8 +12,9 @@ CONFIG = "/etc/homeport"
 DISK_MIB = 600  # of a replica whose disk is to become full
 
 
-def processes(region):
-    return [region, *(f"{region}-replica-{number}" for number in (1, 2, 3)), f"{region}-gateway"]
+def processes(region, with_nodes=False):
+    return [*(nodes.names(region) if with_nodes else [region]),
+            *(f"{region}-replica-{number}" for number in (1, 2, 3)), f"{region}-gateway"]
 
 
 def of(scenario, regions, is_upgrade=False):
@@ -22,13 +25,13 @@ def of(scenario, regions, is_upgrade=False):
     if scenario.cluster:
         services["init"] = {"environment": {"HOMEPORT_SETTINGS": "".join(f"{key} = {json.dumps(value)}\n" for key, value in scenario.cluster.items())}}
     if is_upgrade:
-        services |= {name: {"image": OLD_IMAGE} for region in regions for name in processes(region)}
+        services |= {name: {"image": OLD_IMAGE} for region in regions for name in processes(region, scenario.nodes)}
         services.setdefault("init", {})["image"] = OLD_IMAGE  # it knows which keys the old build understands
     for region in {fault.command.split()[0] for fault in scenario.faults if fault.do == "clock"}:
         # Without that file it has the right time.
         clock = {"LD_PRELOAD": "/usr/lib/libfaketimeMT.so.1", "FAKETIME_TIMESTAMP_FILE": f"{CONFIG}/clock-{region}", "FAKETIME_NO_CACHE": "1",
                  "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
-        services |= {name: {"image": TEST_IMAGE, "environment": clock} for name in processes(region)}
+        services |= {name: {"image": TEST_IMAGE, "environment": clock} for name in processes(region, scenario.nodes)}
     add_small_disks(overlay, sorted({name for fault in scenario.faults if fault.do == "fill_disk" for name in fault.target}))
     return overlay
 
@@ -81,3 +84,31 @@ def networks(region, address, replica):
     a, b, place, who = address.split(".")
     zones = {f"{region}-{zone}": {"ipv4_address": f"{a}.{b}.{int(place) + number}.{who}"} for number, zone in enumerate("abc")}
     return zones | {"coordination": {"ipv4_address": f"{a}.{b}.40.{int(place) - 1 + (int(who) - 10) // 2}"}}
+
+
+def add_nodes(overlay: dict, region: str, hosts: list[str], etcd_hosts: list[str]) -> None:
+    """Adds the nodes and the etcd of a region of compose.daemons.yaml that is being converted.
+
+    `hosts` has the `http` address of each node. Node 1 takes the daemon's volume.
+    """
+    peers = ",".join(f"{name}=http://{host}:2380"
+                     for name, host in zip(nodes.etcd_members(region), etcd_hosts))
+    for name, host in zip(nodes.etcd_members(region), etcd_hosts):
+        peer, client = f"http://{host}:2380", f"http://{host}:2379"
+        overlay["volumes"][name] = {}
+        overlay["services"][name] = {
+            "image": "homeport-etcd:latest", "restart": "unless-stopped",
+            "command": ["etcd", "--name", name, "--initial-cluster", peers,
+                        "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
+                        "--listen-client-urls", client, "--advertise-client-urls", client],
+            "volumes": [f"{name}:/var/lib/etcd"],
+            "networks": {f"{region}-a": {"ipv4_address": host}}}
+    for number, name, http in zip(nodes.NUMBERS, nodes.names(region), hosts):
+        if number > 1:
+            overlay["volumes"][name] = {}
+        overlay["services"][name] = {
+            "image": IMAGE, "restart": "unless-stopped", "environment": {"HOMEPORT_HTTP": http},
+            "command": ["homeportd", "--region", region, "--role", "node", "--node", str(number)],
+            "volumes": [f"config:{CONFIG}:ro",
+                        f"{name}:/data" if number > 1 else f"{region}:/data/{region}"],
+            "networks": networks(region, http.split(":")[0], "")}

@@ -113,6 +113,7 @@ class Run:
             self.heal()
             load.end()
             self.findings += [finding for order in self.orders for finding in order.end()]
+            backend.await_nodes()
             self.findings += check.serves(load, scenario)
             unanswered = check.unanswered(load)
             self.findings += unanswered[:5]
@@ -161,12 +162,21 @@ class Run:
             backend.rejoin(*fault.command.split())
             self.set_lines(self.lines)  # in containers the WAN box was started again
             return
+        if fault.do == "convert":
+            backend.convert(fault.command)
+            self.set_lines(self.lines)  # The WAN emulator was restarted with the new paths.
+            return
         if fault.do == "order":
-            self.orders.append(Order(backend, fault.command, self.tell))
+            order = Order(backend, fault.command, self.tell)
+            self.orders.append(order)
+            if fault.wait:
+                order.join(ORDER_SECONDS)
+                c.check(order.done, f"homeport {order.command}: {order.said}")
             return
         do = {"kill": backend.kill, "start": backend.start_again, "pause": backend.pause, "resume": backend.resume,
               "lose_disk": backend.lose_disk, "fill_disk": backend.fill_disk, "free_disk": backend.free_disk,
-              "unplug": backend.unplug, "plug": backend.plug}[fault.do]
+              "unplug": backend.unplug, "plug": backend.plug, "stop": backend.terminate,
+              "restart": backend.restart, "await_ready": backend.await_ready}[fault.do]
         for name in fault.target:
             do(name)
 

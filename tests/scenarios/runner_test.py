@@ -18,6 +18,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "e2e"))
 import backend_docker  # noqa: E402
 import check  # noqa: E402
 import next_life  # noqa: E402
+import nodes  # noqa: E402
 import overlay  # noqa: E402
 import report  # noqa: E402
 import run  # noqa: E402
@@ -393,7 +394,7 @@ class ContainersTest(unittest.TestCase):
 
     def test_only_what_a_scenario_needs_is_changed(self):
         def of(*faults, **more):
-            scenario = types.SimpleNamespace(faults=list(faults), cluster={}, **more)
+            scenario = types.SimpleNamespace(faults=list(faults), cluster={}, nodes=0, **more)
             return overlay.of(scenario, ("sh", "hk"))
 
         self.assertEqual(set(of(sc.Fault(1, "kill", ["sh"]))["services"]), {"wan"})
@@ -420,6 +421,77 @@ class ContainersTest(unittest.TestCase):
         taken += [f"10.78.40.1{number}" for number in (1, 2, 3)]  # etcd
         self.assertEqual(len(set(taken)), 3 * 2 * 4 + 3)
         self.assertIn("10.78.40.20", taken)
+
+
+class NodesTest(unittest.TestCase):
+    def read(self, *faults: str, head: str = "nodes = 3") -> sc.Scenario:
+        tables = ", ".join(f"{{at = {at}, {fault}}}" for at, fault in enumerate(faults))
+        return ScenarioTest().read(f"{head}\nfault = [{tables}]\n")
+
+    def test_a_fault_must_suit_the_shape_of_its_region(self) -> None:
+        for head, fault, words in (
+                ("nodes = 2", 'do = "kill", target = "wan"', "must be 3"),
+                ("", 'do = "kill", target = "sh-node-1"', "needs nodes = 3"),
+                ("", 'do = "convert", command = "tk"', "not a region that is one daemon"),
+                ("", 'do = "kill", target = "sh", wait = true', "only an order"),
+                ("nodes = 3", 'do = "kill", target = "sh"', "there is no sh;"),
+                ("nodes = 3", 'do = "kill", target = "sh-zone-d"', "there is no sh-zone-d"),
+                ("nodes = 3", 'do = "kill", target = "sh-etcd-1"', "only with needs"),
+                ("nodes = 3", 'do = "lose_disk", target = "sh-zone-a"', "the disk of"),
+                ("nodes = 3", 'do = "fill_disk", target = "sh-node-1"', "the disk of"),
+                ("nodes = 3", 'do = "convert", command = "sh"', "not a region that is one daemon"),
+                ("nodes = 3", 'do = "rejoin", command = "sh hk"', "cannot rejoin")):
+            with self.assertRaisesRegex(sc.BadScenario, words):
+                self.read(fault, head=head)
+
+    def test_a_region_has_nodes_from_its_conversion_on(self) -> None:
+        convert, kill = 'do = "convert", command = "sh"', 'do = "kill", target = "sh-node-2"'
+        self.assertEqual(str(self.read(convert, kill, head="").faults[0]),
+                         "sh is converted to nodes")
+        self.assertRaises(sc.BadScenario, self.read, kill, convert, head="")
+
+    def test_a_zone_is_killed_with_one_command(self) -> None:
+        with mock.patch.object(backend_docker.DockerBackend, "docker") as docker:
+            backend = backend_docker.DockerBackend("", self.read())
+            backend.containers = {name: name for name in (
+                *overlay.processes("sh", with_nodes=True), *nodes.etcd_members("sh"))}
+            backend.kill("sh-zone-a")
+            backend.pause("sh-zone-b")
+        self.assertEqual([call.args for call in docker.call_args_list],
+                         [("kill", "sh-node-1", "sh-replica-1", "sh-etcd-1", "sh-gateway"),
+                          ("pause", "sh-node-2", "sh-replica-2", "sh-etcd-2")])
+
+    def test_the_embedded_regional_store_is_in_no_zone(self) -> None:
+        backend = run.backend_process.ProcessBackend("", self.read())
+        self.assertEqual(backend.members("hk-zone-c"), ["hk-node-3", "hk-replica-3"])
+
+    def test_clients_know_all_nodes_and_the_gateway(self) -> None:
+        backend = run.backend_process.ProcessBackend("", self.read())
+        backend.regions = {"sh": {"api": "1", "node": [{"api": api} for api in "123"]}}
+        backend.gateway_apis = {name: name for name in backend.gateways}
+        self.assertEqual(backend.doors("sh"), ["1", "2", "3", "sh-gateway"])
+
+    def test_an_order_that_is_waited_for_is_done_before_the_next_fault(self) -> None:
+        backend = mock.Mock()
+        backend.homeport.side_effect = [
+            types.SimpleNamespace(returncode=code, stdout=b"", stderr=b"") for code in (1, 0)]
+        this = run.Run(None, backend, "", 1)
+        with mock.patch.object(this, "tell"):
+            this.act(self.read('do = "order", command = "node drain sh/2", wait = true').faults[0])
+        self.assertTrue(this.orders[0].done)
+
+    def test_a_conversion_adds_nodes_and_paths_to_one_region(self) -> None:
+        addresses = [{"gateway": "tcp://10.78.11.10:7100"}, {"gateway": "b"}, {"gateway": "c"}]
+        path = '[[path]]\nfrom = "hk"\nto = "tcp://10.78.11.10:7100"\nvia = "wan"\n'
+        numbers = iter("12")
+        config = tomllib.loads(nodes.add_to_config(CLUSTER + path, "sh", {"kind": "etcd"},
+                                                   addresses, lambda via: via + next(numbers)))
+        sh, hk = config["region"]
+        self.assertEqual([tuple(node.values()) for node in sh["node"]],
+                         [(1, "a", "tcp://10.78.11.10:7100"), (2, "b", "b"), (3, "c", "c")])
+        self.assertEqual((sh["store"], "node" in hk), ({"kind": "etcd"}, False))
+        self.assertEqual([tuple(path.values()) for path in config["path"][3:]],
+                         [("hk", "b", "wan1"), ("hk", "c", "wan2")])
 
 
 class ToldTest(unittest.TestCase):

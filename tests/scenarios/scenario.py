@@ -6,8 +6,9 @@ import re
 import tomllib
 
 REGIONS = ("sh", "hk", "ca")
-ACTIONS = {"kill", "start", "pause", "resume", "wan", "lose_disk", "fill_disk", "free_disk", "order", "clock", "rejoin", "unplug", "plug"}
-WITH_COMMAND = {"wan", "order", "clock", "rejoin"}  # instead of targets
+ACTIONS = {"kill", "start", "pause", "resume", "wan", "lose_disk", "fill_disk", "free_disk", "order",
+           "clock", "rejoin", "unplug", "plug", "stop", "restart", "await_ready", "convert"}
+WITH_COMMAND = {"wan", "order", "clock", "rejoin", "convert"}  # instead of targets
 LINE_MAX = {"delay_ms": 60_000, "jitter_ms": 60_000, "mbit_per_s": 100_000}  # as of the WAN box
 
 
@@ -21,6 +22,7 @@ class Fault:
     do: str
     target: list
     command: str = ""  # of the WAN box, or of the command line; a region and by how many seconds its clock is wrong; and with whose rows it begins
+    wait: bool = False  # Later faults wait until this order has succeeded.
 
     def __str__(self):
         first, _, second = self.command.partition(" ")
@@ -32,6 +34,8 @@ class Fault:
             return f"clocks of {first}: {'right again' if int(second) == 0 else f'{second} s'}"
         if self.do == "rejoin":
             return f"{first} begins a new life with what {second} has"
+        if self.do == "convert":
+            return f"{first} is converted to nodes"
         return f"{self.do.replace('_', ' ')}: {', '.join(self.target)}"
 
 
@@ -55,6 +59,7 @@ class Scenario:
     bug: str = ""  # of the protection that is off, where it is one of the daemons' own: what homeportd-planted leaves out
     finding: str = ""  # of the protection that is off: what must be found
     topology: dict = dataclasses.field(default_factory=dict)  # "sh<>hk" -> {key of LINE_MAX: value}
+    nodes: int = 0  # Each region begins with this many nodes, or as one daemon if it is 0.
 
 
 def keys(table, where, **known):
@@ -69,15 +74,17 @@ def read_faults(tables, where):
     faults = []
     for number, table in enumerate(tables, 1):
         place = f"{where}: fault {number}"
-        at, do, target, command, every, until = keys(table, place, at=None, do=None, target=[], command="", every=0,
-                                                     until=0)
+        at, do, target, command, every, until, wait = keys(
+            table, place, at=None, do=None, target=[], command="", every=0, until=0, wait=False)
         if at is None or do not in ACTIONS:
             raise BadScenario(f"{place}: needs at and do, one of {', '.join(sorted(ACTIONS))}")
         if (do in WITH_COMMAND) != bool(command) or (do not in WITH_COMMAND) != bool(target):
-            raise BadScenario(f"{place}: wan, order, clock and rejoin have a command, all else a target")
+            raise BadScenario(f"{place}: wan, order, clock, rejoin and convert have a command, all else a target")
+        if wait and do != "order":
+            raise BadScenario(f"{place}: only an order can have wait")
         target = [target] if isinstance(target, str) else target
         while True:
-            faults.append(Fault(at, do, target, command))
+            faults.append(Fault(at, do, target, command, wait))
             at += every
             if not every or at > until:
                 break
@@ -105,19 +112,47 @@ def read_topology(table, where):
     return table
 
 
+def check_nodes(scenario: Scenario, where: str) -> None:
+    """Raises BadScenario if a fault does not suit the shape that its region has at that time."""
+    if scenario.nodes not in (0, 3):
+        raise BadScenario(f"{where}: nodes is {scenario.nodes!r}, and must be 3 or left out")
+    with_nodes = set(REGIONS if scenario.nodes else ())
+    for fault in scenario.faults:
+        place = f"{where}: the {fault.do} at {fault.at} s"
+        if fault.do == "convert":
+            if fault.command not in set(REGIONS) - with_nodes:
+                raise BadScenario(f"{place}: {fault.command} is not a region that is one daemon")
+            with_nodes.add(fault.command)
+        if fault.do == "rejoin" and with_nodes:
+            raise BadScenario(f"{place}: the runner cannot rejoin a region in a cluster with nodes")
+        for name in fault.target:
+            region, _, part = name.partition("-")
+            if region not in with_nodes:
+                if re.match("node|zone|etcd|store", part):
+                    raise BadScenario(f"{place}: {name} needs nodes = 3, or an earlier convert")
+            elif not re.fullmatch("(node|replica|etcd)-[123]|zone-[abc]|store|gateway", part):
+                raise BadScenario(f"{place}: {region} has nodes, so there is no {name}; "
+                                  f"write {region}-node-1 or {region}-zone-a, for example")
+            elif part.startswith("etcd") and "docker" not in scenario.needs:
+                raise BadScenario(f'{place}: {name} exists only with needs = ["docker"]')
+            elif fault.do.endswith("_disk") and not part.startswith("replica"):
+                if fault.do != "lose_disk" or not part.startswith("node"):
+                    raise BadScenario(f"{place}: the runner cannot do that to the disk of {name}")
+
+
 def read(path, off=None):
     """`off`: the name of a protection that is switched off in this run."""
     with open(path, "rb") as file:
         table = tomllib.load(file)
-    what, load, fault, holds, needs, cluster, catch_up, offs, topology = keys(
+    what, load, fault, holds, needs, cluster, catch_up, offs, topology, nodes = keys(
         table, path, what="", load={}, fault=[], holds={}, needs=[], cluster={}, catch_up=None, off={},
-        topology={})
+        topology={}, nodes=0)
     seconds, rate, users, body_bytes = keys(load, f"{path}: load", seconds=20, rate=30, users=2, body_bytes=100)
     serves, stalls, replicated_ms = keys(holds, f"{path}: holds", serves=[], stalls=[], replicated_ms={})
     faults = read_faults(fault, path)
     scenario = Scenario(path.rsplit("/", 1)[-1].removesuffix(".toml"), what, seconds, rate, users, body_bytes, faults,
                         [tuple(one) for one in serves], stalls, needs, cluster, catch_up, replicated_ms, off=offs,
-                        topology=read_topology(topology, f"{path}: topology"))
+                        topology=read_topology(topology, f"{path}: topology"), nodes=nodes)
     if off is not None:
         if off not in offs:
             raise BadScenario(f"{path}: no protection {off} to switch off; there are {', '.join(offs) or 'none'}")
@@ -129,6 +164,7 @@ def read(path, off=None):
             scenario.needs = ["process", *needs]  # no image has homeportd-planted
         scenario.name += f"-without-{off}"
     scenario.faults.sort(key=lambda one: one.at)
+    check_nodes(scenario, path)
     return scenario
 
 
