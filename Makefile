@@ -71,7 +71,7 @@ SOAK_FROM := 1000000
 SOAK_SEEDS := 15000
 .PHONY: soak
 soak: configure  ## Simulated failovers with fresh seeds; resumes: SOAK_FROM=1000000 SOAK_SEEDS=15000
-	@cmake --build $(BUILD) --parallel $(JOBS) --target replicator_test gateway_worlds_test
+	@cmake --build $(BUILD) --parallel $(JOBS) --target replicator_test gateway_worlds_test nodes_test
 	@scripts/soak.py --build $(BUILD) --first $(SOAK_FROM) --seeds $(SOAK_SEEDS) --jobs $(JOBS)
 
 .PHONY: fuzzer
@@ -117,7 +117,7 @@ PREBUILT :=
 docker-deps:
 	@scripts/install-deps.sh $$(command -v dockerd >/dev/null || echo docker.io) docker-compose debootstrap iptables binutils ca-certificates apparmor libfaketime
 
-docker-up: docker-deps  ## Three regions in containers, with a WAN box and Prometheus: docker/README.md
+docker-up: docker-deps  ## Three regions of three nodes in containers, with Prometheus: docker/README.md
 	@DOCKER_HOST=$$($(ENGINE) start) && export DOCKER_HOST && docker/image.sh $(PREBUILT) && $(COMPOSE) up -d
 	@echo "make: docker/homeport status shows it, and make docker-down ends it"
 
@@ -129,8 +129,8 @@ docker-logs:  ## What they say
 	@$(ENGINE) run $(COMPOSE) logs --tail 100
 
 # Names of docker/scenarios, or all: those, a random mix, and a rolling upgrade from FROM.
-# The usual ones take less than 10 minutes, all about 30 and the build of FROM.
-SCENARIOS := replica_killed zone_lost asymmetric_cut flapping_link region_cut_off
+# The usual ones take about 10 minutes, all about 45 and the build of FROM.
+SCENARIOS := replica_killed zone_lost asymmetric_cut flapping_link region_cut_off node_killed
 docker-test: PREBUILT := $(shell . /etc/os-release && [ "$$ID$$VERSION_ID" = debian12 ] && echo --prebuilt)
 docker-test: docker-deps build  ## Scenarios in containers: SCENARIOS="zone_lost ..." or all
 	@$(ENGINE) run sh -c 'docker/image.sh $(PREBUILT) && python3 tests/scenarios/run.py --backend docker \

@@ -509,6 +509,7 @@ void AddBench(CommandLine& line) {
   AddMigrationsBench(line, noun);
   AddNamesBench(line, noun);
   AddIdsBench(line, noun);
+  AddOutageBench(line, noun);
   AddBenchReplica(line, noun);
   AddBenchEcho(line, noun);
 }

@@ -57,6 +57,7 @@ void AddQueueVerify(CommandLine& line, flags::App* noun);
 void AddBench(CommandLine& line);
 void AddNamesBench(CommandLine& line, flags::App* noun);
 void AddIdsBench(CommandLine& line, flags::App* noun);
+void AddOutageBench(CommandLine& line, flags::App* noun);
 void AddDemo(CommandLine& line);
 
 }  // namespace homeport::cli

@@ -14,6 +14,7 @@
 #include <thread>
 
 #include "cli/common/cluster.h"
+#include "cli/local/make_region.h"
 #include "cli/local/up_state.h"
 #include "core/io/files.h"
 #include "core/io/log.h"
@@ -92,7 +93,16 @@ Result<ClusterConfig> OpenOrMake(const MakeClusterOptions& make, bool* made) {
   const std::string file = make.data + '/' + kConfigName;
   *made = !core::Exists(file);
   if (*made) return MakeCluster(make);
-  return core::LoadClusterConfig(file);
+  ASSIGN_OR_RETURN(ClusterConfig config, core::LoadClusterConfig(file));
+  for (size_t i = 0; make.nodes > 0 && !IsUp(make.data) && i < config.regions.size(); ++i) {
+    const core::RegionConfig& region = config.regions[i];
+    // A region that was failed over only serves its tail.
+    if (!region.nodes.empty() || core::Exists(config.DirectoryOf(region) + "/OVER")) continue;
+    RETURN_IF_ERROR(GiveNodes(config, region, make.nodes));
+    Say(fmt::format("region {} is converted to {} nodes", region.name, make.nodes));
+    ASSIGN_OR_RETURN(config, core::LoadClusterConfig(file));
+  }
+  return config;
 }
 
 Result<ClusterConfig> StartInBackground(const UpOptions& options) {

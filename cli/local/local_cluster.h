@@ -21,7 +21,8 @@ struct UpOptions {
   std::string scratch;
 };
 
-// The cluster in make.data, made if there is none.
+// The cluster in make.data, made if there is none. With make.nodes, the regions of an existing
+// cluster that are one daemon get so many nodes.
 core::Result<core::ClusterConfig> OpenOrMake(const MakeClusterOptions& make, bool* made);
 
 // Starts a supervisor as a process of its own; returns when all is ready. The caller has one thread
@@ -30,8 +31,8 @@ core::Result<core::ClusterConfig> StartInBackground(const UpOptions& options);
 // Stops what holds `data` and waits until it is over. True: something ran.
 core::Result<bool> StopCluster(const std::string& data);
 
-// Kills the processes of a region, or of REGION/ZONE, and keeps them dead; or lets them start again.
-// Returns their number.
+// Kills the processes of a region, or of REGION/ZONE, and keeps them dead; or lets them start
+// again. Returns their number.
 core::Result<size_t> KillOrStart(const core::ClusterConfig& config, const std::string& target,
                                  bool killed);
 

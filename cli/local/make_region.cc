@@ -80,7 +80,8 @@ std::pair<size_t, size_t> PlaceOfRegion(const std::string& text, size_t number) 
   for (; number > 0 && begin != std::string::npos; --number) begin = text.find(kRegion, begin + 1);
   if (begin == std::string::npos) return {begin, begin};
   size_t end = text.find("\n[", begin + 1);
-  while (end != std::string::npos && text.compare(end, 10, "\n[[region.") == 0) {
+  while (end != std::string::npos &&
+         (text.compare(end, 10, "\n[[region.") == 0 || text.compare(end, 9, "\n[region.") == 0)) {
     end = text.find("\n[", end + 1);
   }
   end = std::min(end, text.size());
@@ -158,6 +159,32 @@ Status WriteNodes(const ClusterConfig& config, const RegionConfig& region,
   }
   tables.insert(first, core::FormatNodes(nodes));
   return WriteConfig(config, text.replace(begin, end - begin, tables));
+}
+
+Status GiveNodes(const ClusterConfig& config, const RegionConfig& region, size_t count) {
+  RETURN_IF_ERROR(CheckNodeCount(count));
+  ASSIGN_OR_RETURN(const std::string text, core::ReadTextFile(config.file, core::kConfigBytesMax));
+  const auto index = static_cast<size_t>(config.FindRegion(region.name) - config.regions.data());
+  const size_t end = PlaceOfRegion(text, index).second;
+  if (end == std::string::npos) {
+    return Status::BadRequest(
+        fmt::format("{} has no table [[region]] for {}", config.file, region.name));
+  }
+  // A port that is free now may belong to a process of this cluster that is not running.
+  constexpr int kTries = 10;
+  Status written;
+  for (int tries = 0; tries < kTries; ++tries) {
+    ASSIGN_OR_RETURN(int port, FindFreePorts(kPortsPerNode * count));
+    RegionConfig next = region;
+    AddNewNodes(&next, count, &port);
+    next.replicas.clear();
+    const std::string tables = TablesOf(config, {next});
+    written =
+        WriteConfig(config, text.substr(0, end) + tables.substr(tables.find("\n[region.store]")) +
+                                text.substr(end));
+    if (written.code() != core::Code::kBadRequest) break;
+  }
+  return written;
 }
 
 Status ReplaceRegion(const ClusterConfig& config, const RegionConfig& dead,

@@ -41,6 +41,11 @@ core::Status ReplaceRegion(const core::ClusterConfig& config, const core::Region
 core::Status WriteNodes(const core::ClusterConfig& config, const core::RegionConfig& region,
                         const std::vector<core::NodeConfig>& nodes);
 
+// Gives a region that is one daemon `count` nodes and an embedded regional store in the
+// configuration file. The supervisor then converts it.
+core::Status GiveNodes(const core::ClusterConfig& config, const core::RegionConfig& region,
+                       size_t count);
+
 // Returns kBadRequest unless a new region may be created in `dir`. It may be missing, or hold empty
 // directories such as mount points.
 core::Status CheckUnused(const std::string& dir);

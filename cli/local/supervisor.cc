@@ -17,16 +17,20 @@
 
 #include "cli/common/http_get.h"
 #include "cli/local/make_cluster.h"
+#include "coordination/backends/coordination_server.h"
+#include "coordination/backends/open.h"
 #include "core/io/log.h"
 #include "core/os/http.h"
 #include "daemon/bootstrap/bootstrap.h"
 #include "daemon/node/node_host.h"
+#include "daemon/node/serve_node.h"
 #include "daemon/region/region_directory.h"
 
 namespace homeport::cli {
 namespace {
 
 constexpr std::chrono::seconds kAcceptNoWritesAfter{15};
+constexpr std::chrono::seconds kAcceptJoiningAfter{60};
 using core::Result;
 using core::Status;
 using std::chrono::milliseconds;
@@ -136,6 +140,17 @@ std::vector<std::string> ReadyAt(const core::ClusterConfig& config,
   return is_member ? std::vector<std::string>{replica.http} : std::vector<std::string>{};
 }
 
+// Creates the regional store of a region that is about to be converted. The store of a region that
+// has had nodes is never created again. If this fails, the store's process reports it.
+void FormatNewStore(const core::ClusterConfig& config, const core::RegionConfig& region) {
+  const std::string dir = coordination::CoordinationDirectory(config, region);
+  const auto has_run = [&](const core::NodeConfig& node) {
+    return core::Exists(config.DirectoryOf(region, node) + "/RECORD");
+  };
+  if (core::Exists(dir) || std::ranges::any_of(region.nodes, has_run)) return;
+  (void)coordination::FormatCoordination(dir, config.cluster).ok();
+}
+
 }  // namespace
 
 std::string ProgramPath(const std::string& program) {
@@ -192,6 +207,7 @@ void Supervisor::PlanRegion(const core::RegionConfig& region) {
   const bool has_nodes = !region.nodes.empty();
   if (region.store.kind == core::CoordinationKind::kEmbedded) {
     AddChild({"coordinator", region.name}, {region.store.http});
+    FormatNewStore(options_.config, region);
   }
   std::vector<std::string> all;
   if (is_waited_for) all.push_back(region.http);
@@ -382,6 +398,12 @@ void Supervisor::RestartDue() {
   if (any) Save();
 }
 
+bool Supervisor::HasReadyNode(const std::string& region) const {
+  return std::ranges::any_of(children_, [&](const Child& child) {
+    return child.state.region == region && child.state.node != 0 && child.ready;
+  });
+}
+
 Status Supervisor::LookWhetherReady() {
   bool all = true;
   for (Child& child : children_) {
@@ -398,6 +420,10 @@ Status Supervisor::LookWhetherReady() {
           // A region that only serves reads is better than no cluster at all.
           if (answer->body.starts_with(core::kNoWritesPrefix)) {
             return Clock::now() - begun_ > kAcceptNoWritesAfter;
+          }
+          // A node may copy its rows for hours, while the other nodes serve.
+          if (answer->body.starts_with(router::kJoiningWord)) {
+            return Clock::now() - begun_ > kAcceptJoiningAfter && HasReadyNode(child.state.region);
           }
           return answer->code == 200 || answer->body.starts_with(core::kRecoveringWord) ||
                  answer->body.starts_with(router::kOutOfService);

@@ -71,6 +71,7 @@ class Supervisor {
   void Reap();
   void OnDeath(Child& child, int wait_status);
   void RestartDue();
+  bool HasReadyNode(const std::string& region) const;
   core::Status LookWhetherReady();
   // Regions that were added to the configuration: starts them, and the daemons of the others again,
   // one after the other, so that they know them (supervisor_growth.cc). A dead region may have got
@@ -78,6 +79,10 @@ class Supervisor {
   void Grow();
   void TakeNewRegions();
   void TakeNewNodes(const core::ClusterConfig& next);
+  // Replaces the processes of a region that was one daemon.
+  void Convert(const core::RegionConfig& region);
+  // Restarts the daemons and nodes that run now, one after the other.
+  void RenewAll();
   void EndRenamed(const core::ClusterConfig& next);
   void RenewNext();
   void StopAll();

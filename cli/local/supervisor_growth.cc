@@ -45,26 +45,42 @@ void Supervisor::TakeNewRegions() {
   EndRenamed(*config);
   options_.config = std::move(config).value();
   const size_t before = children_.size();
-  renew_.clear();
-  for (const Child& child : children_) {
-    if (RunsRegion(child)) renew_.push_back(child.log);
-  }
+  RenewAll();
   for (const core::RegionConfig& region : added) {
     core::LogInfo("region_added", {{"region", region.name}});
     PlanRegion(region);
   }
   for (size_t i = before; i < children_.size(); ++i) Start(children_[i]);
-  grown_at_ = Clock::now();
-  renew_asked_ = {};
   Save();
 }
 
-// A region that had no nodes is converted only by a new `homeport up`.
+void Supervisor::RenewAll() {
+  renew_.clear();
+  for (const Child& child : children_) {
+    if (RunsRegion(child)) renew_.push_back(child.log);
+  }
+  grown_at_ = Clock::now();
+  renew_asked_ = {};
+}
+
+void Supervisor::Convert(const core::RegionConfig& region) {
+  const auto is_its = [&](const Child& child) { return child.state.region == region.name; };
+  StopThose([&](const Child& child) { return is_its(child) && RunsRegion(child); });
+  StopThose(is_its);
+  std::erase_if(children_, is_its);
+  RenewAll();  // The other regions learn its nodes from the configuration.
+  const size_t before = children_.size();
+  PlanRegion(region);
+  for (size_t i = before; i < children_.size(); ++i) Start(children_[i]);
+}
+
 void Supervisor::TakeNewNodes(const core::ClusterConfig& next) {
   for (core::RegionConfig& region : options_.config.regions) {
     const core::RegionConfig* after = next.FindRegion(region.incarnation);
-    if (after == nullptr || after->name != region.name || region.nodes.empty() ||
-        after->nodes.empty()) {
+    if (after == nullptr || after->name != region.name || after->nodes.empty()) continue;
+    if (region.nodes.empty()) {
+      region = *after;
+      Convert(region);
       continue;
     }
     const auto is_gone = [&](const Child& child) {

@@ -59,8 +59,8 @@ void AddMakeOptions(flags::App* command, const std::shared_ptr<Options>& options
                    "A new cluster's number of replica groups per region")
       ->capture_default_str();
   command->add_option("--nodes", options->nodes,
-                      "A new cluster's number of nodes per region, each in its own zone.\n"
-                      "Without it, each region is one daemon");
+                      "The number of nodes per region, each in its own zone (default: one\n"
+                      "daemon). `up` also converts an existing cluster, which is permanent");
   command
       ->add_option("--placement", options->placement,
                    "Whether a new cluster's primaries are `spread` over the nodes or\n"

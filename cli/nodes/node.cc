@@ -1,4 +1,4 @@
-// homeport node list | add | remove | drain | undrain | rebalance. See docs/nodes.md.
+// homeport node list | add | remove | drain | undrain | rebalance | convert. See docs/nodes.md.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -9,6 +9,7 @@
 #include "cli/common/verbs.h"
 #include "cli/local/make_cluster.h"
 #include "cli/local/make_region.h"
+#include "cli/local/region_ready.h"
 #include "cli/local/up_state.h"
 #include "cli/nodes/region_admin.h"
 
@@ -23,6 +24,7 @@ struct NodeOptions {
   std::string target;  // REGION or REGION/NODE.
   std::string node;    // NODE, if it is a separate argument or given as --zone.
   uint16_t base_port = 0;
+  uint16_t count = 3;
   int wait_s = 60;
   int add_wait_s = 3600;
 
@@ -79,7 +81,7 @@ int ListNodes(const Globals& globals, const NodeOptions& options) {
   if (globals.format == Format::kJson) {
     PrintJson({{"nodes", all}});
   } else if (table.empty()) {
-    Say("no region has nodes; docs/nodes.md says how to convert one");
+    Say("no region has nodes; docs/zones.md says how to convert one");
   } else {
     table.Print();
   }
@@ -207,6 +209,34 @@ Result<RegionReport> Rebalance(const RegionAdmin& admin, const NodeOptions& opti
   });
 }
 
+Status ConvertRegion(const Globals& globals, const NodeOptions& options) {
+  ASSIGN_OR_RETURN(const ClusterConfig first, LoadCluster(globals));
+  ASSIGN_OR_RETURN(const auto turn, AwaitTurn(first.data));
+  ASSIGN_OR_RETURN(const Connection connection, ConnectCluster(globals));
+  const ClusterConfig& config = connection.config;
+  RETURN_IF_ERROR(CheckRegion(config, options.target));
+  if (!IsUp(config.data)) {
+    return Status::BadRequest(
+        "this command is for a cluster that `homeport up` runs on this machine. On separate hosts, "
+        "follow docs/zones.md");
+  }
+  RETURN_IF_ERROR(CheckAuthority(*connection.client));
+  if (const core::RegionConfig& region = *config.FindRegion(options.target); region.nodes.empty()) {
+    RETURN_IF_ERROR(CheckSource(*connection.client, region.name));
+    RETURN_IF_ERROR(GiveNodes(config, region, options.count));
+  }
+  ASSIGN_OR_RETURN(const auto admin, RegionAdmin::Open(globals, options.target));
+  const auto report =
+      admin->Await(std::chrono::seconds(options.add_wait_s), [](const RegionReport& now) {
+        const bool is_whole =
+            !now.nodes.empty() && std::ranges::all_of(now.nodes, &NodeReport::is_caught_up);
+        return std::string(is_whole ? "" : "not all nodes have caught up");
+      });
+  admin->WriteJournal("node convert", options.target, report.status());
+  if (report.ok()) admin->PrintNodes(globals.format, *report);
+  return report.status();
+}
+
 using NodeChange = std::function<Result<RegionReport>(const RegionAdmin&, const NodeOptions&)>;
 
 int ChangeNodes(const Globals& globals, const NodeOptions& options, const std::string& verb,
@@ -221,7 +251,7 @@ int ChangeNodes(const Globals& globals, const NodeOptions& options, const std::s
   const Result<RegionReport> report = change(**admin, options);
   (*admin)->WriteJournal(verb, target.region + (target.part.empty() ? "" : '/' + target.part),
                          report.status());
-  if (!report.ok()) return PrintError(verb, report.status());
+  if (!report.ok()) return PrintError(verb, report.status(), kSeeZones);
   (*admin)->PrintNodes(globals.format, *report);
   return kExitOk;
 }
@@ -275,6 +305,21 @@ void AddNode(CommandLine& line) {
       ->add_option("region", options->target, "The region")
       ->required()
       ->type_name("REGION");
+
+  flags::App* convert =
+      line.Add(noun, "convert", "Permanently give a local region that is one daemon several nodes",
+               [&globals, options] {
+                 const Status converted = ConvertRegion(globals, *options);
+                 return converted.ok() ? kExitOk : PrintError("node convert", converted, kSeeZones);
+               });
+  convert->example("homeport node convert sh --data ./cluster");
+  convert->add_option("region", options->target, "The region")->required()->type_name("REGION");
+  convert->add_option("--nodes", options->count, "The number of nodes, each in its own zone")
+      ->check(flags::PositiveNumber())
+      ->capture_default_str();
+  convert->add_option("--wait", options->add_wait_s, "How long to wait for the nodes to catch up")
+      ->type_name("SECONDS")
+      ->capture_default_str();
 }
 
 }  // namespace homeport::cli

@@ -57,7 +57,7 @@ Result<const core::RegionConfig*> RegionWithNodes(const ClusterConfig& config,
   const core::RegionConfig* region = config.FindRegion(name);
   if (!region->nodes.empty()) return region;
   return Status::BadRequest(
-      fmt::format("region {} is one daemon: {} has no [[region.node]] for it. docs/nodes.md says "
+      fmt::format("region {} is one daemon: {} has no [[region.node]] for it. docs/zones.md says "
                   "how to convert it",
                   name, config.file));
 }

@@ -15,6 +15,8 @@
 
 namespace homeport::cli {
 
+inline constexpr const char* kSeeZones = "see `homeport node list` and docs/zones.md";
+
 // "sh/a" on the command line. `part` is empty if only a region was named.
 struct Target {
   std::string region;

@@ -1,7 +1,8 @@
 // TrafficMeter measures how well a region serves, for `homeport zone drill`.
 //
 // It has two sources. The nodes' metrics describe the live traffic. Its own probes, which are
-// linearizable reads of every shard and write nothing, show what a client sees, even without traffic.
+// linearizable reads of every shard and write nothing, show what a client sees, even without
+// traffic.
 //
 // Not thread safe.
 #pragma once

@@ -38,7 +38,7 @@ int BlockZone(const Globals& globals, const ZoneOptions& options, bool is_blocke
   const auto report =
       (*admin)->SetBlocked(target.part, is_blocked, std::chrono::seconds(options.wait_s));
   (*admin)->WriteJournal(verb, options.zone, report.status());
-  if (!report.ok()) return PrintError(verb, report.status());
+  if (!report.ok()) return PrintError(verb, report.status(), kSeeZones);
   (*admin)->PrintNodes(globals.format, *report);
   return kExitOk;
 }

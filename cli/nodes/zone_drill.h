@@ -13,8 +13,8 @@ struct DrillOptions {
   HarmLimits limits;
 };
 
-// Returns the exit code. The zone is unblocked again unless the process is killed with SIGKILL or the
-// regional store fails, which the result then says.
+// Returns the exit code. The zone is unblocked again unless the process is killed with SIGKILL or
+// the regional store fails, which the result then says.
 int RunDrill(const Globals& globals, const DrillOptions& options);
 
 }  // namespace homeport::cli

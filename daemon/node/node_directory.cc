@@ -63,7 +63,8 @@ Result<std::unique_ptr<NodeDirectory>> NodeDirectory::Open(const core::ClusterCo
 }
 
 replicator::CopyId NodeDirectory::copy() const {
-  // Without its store, as on a replaced volume, the node would start with no rows and claim them all.
+  // Without its store, as on a replaced volume, the node would start with no rows and claim them
+  // all.
   const bool is_complete = !identity_.recovering && core::Exists(path_ + "/store/CURRENT");
   return replicator::CopyId(is_complete ? identity_.disk.value() : 0);
 }

@@ -1,6 +1,6 @@
 // A node's directory, <data>/<region>/node-<number>:
 //
-//   LOCK, IDENTITY   the owner; its `disk` is the id of the copy, and `recovering` asks for a rebuild
+//   LOCK, IDENTITY   the owner; `disk` is the id of the copy, and `recovering` asks for a rebuild
 //   RECORD           the last record of the region that the node has seen
 //   OVER             present only if this node found that the region must never serve again
 //   store/           the row store

@@ -22,8 +22,8 @@ struct NodeHostOptions {
   bool is_new = false;  // The copy has just been made.
 };
 
-// Opens the store and listens. The host's Run returns kResync if the copy must be rebuilt, and kFenced
-// if the region must never serve again.
+// Opens the store and listens. The host's Run returns kResync if the copy must be rebuilt, and
+// kFenced if the region must never serve again.
 core::Result<std::unique_ptr<RegionHost>> OpenNodeHost(core::Context& context,
                                                        NodeHostOptions options);
 

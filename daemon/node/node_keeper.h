@@ -61,8 +61,8 @@ class KeeperStore final : public quorum_queue::GrantStore, public quorum_queue::
   replicator::RegionRecord record_;  // As this keeper last wrote it.
 };
 
-// A QueueKeeper that runs only while it has a term. Starting and stopping the real one can block, so
-// a thread of its own does both. An order fails with kUnavailable while none runs. Thread safe.
+// A QueueKeeper that runs only while it has a term. Starting and stopping the real one can block,
+// so a thread of its own does both. An order fails with kUnavailable while none runs. Thread safe.
 class NodeKeeper final : public quorum_queue::QueueKeeper {
  public:
   struct Options {

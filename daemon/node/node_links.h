@@ -1,8 +1,9 @@
 // NodeLinks connects a node to the other nodes of its region.
 //
 // Requests go out on the caller's thread, and their responses come back on the same connections.
-// Heartbeats have connections and a thread of their own. That thread repeats the last heartbeat while
-// the event loop is busy, so a slow turn causes no promotion, and marks it as stuck after two seconds.
+// Heartbeats have connections and a thread of their own. That thread repeats the last heartbeat
+// while the event loop is busy, so a slow turn causes no promotion, and marks it as stuck after two
+// seconds.
 //
 // Not thread safe.
 #pragma once
@@ -33,7 +34,8 @@ class NodeLinks {
 
   // Connects to the record's nodes, and disconnects from any others.
   void SetNodes(const replicator::RegionRecord& record);
-  // The node is alive, so a connection to it that is down is tried again without the usual back-off.
+  // The node is alive, so a connection to it that is down is tried again without the usual
+  // back-off.
   void Heard(core::Instant now, NodeNumber node);
   void Beat(replicator::Heartbeat beat);
 

@@ -127,8 +127,8 @@ Status Rebuild(core::Context& context, const core::ClusterConfig& config,
   ASSIGN_OR_RETURN(const std::optional<RegionRecord> known, store->Read());
   if (!known) return Status::Unavailable("the regional store has no record of the region");
   ASSIGN_OR_RETURN(const auto lenders, ConnectToPeers(context, config, *known, own));
-  // The listed copy may be on a disk that is only not mounted, and may be the last good one. So it is
-  // replaced only when another node responds, which a node does only with a complete copy.
+  // The listed copy may be on a disk that is only not mounted, and may be the last good one. So it
+  // is replaced only when another node responds, which a node does only with a complete copy.
   const auto responds = [&](const auto& lender) {
     return lender->Ask({0, 0, SnapshotTaken{}}, kFirstResponseWithin, stop).ok();
   };

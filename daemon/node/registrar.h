@@ -1,6 +1,7 @@
-// Registrar does a node's work with the regional store on a thread of its own, so that the event loop
-// never waits for that store. It follows the region's record, takes spare grants, reserves epochs in
-// the global store when the region needs more, and unlists a copy that the leader has given up.
+// Registrar does a node's work with the regional store on a thread of its own, so that the event
+// loop never waits for that store. It follows the region's record, takes spare grants, reserves
+// epochs in the global store when the region needs more, and unlists a copy that the leader has
+// given up.
 //
 // Thread safe.
 #pragma once

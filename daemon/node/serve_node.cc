@@ -176,8 +176,8 @@ class NodeProcess {
       Progress progress;
       RETURN_IF_ERROR(progress.Listen(region_));
       while (!stop_ && !claimed) {
-        Result<RegionRecord> record = ClaimTail(why);
-        if (record.ok()) claimed = std::move(record).value();
+        const Result<RegionRecord> record = ClaimTail(why);
+        if (record.ok()) claimed = *record;
         progress.Tell({true, fmt::format("{}; {}", why, record.status().message())});
         if (!claimed) std::this_thread::sleep_for(kTryAgainAfter);
       }
@@ -201,7 +201,8 @@ class NodeProcess {
                      {directory_->path(), keeper.get(), keeper, keep_on}, why, stop_);
   }
 
-  // One node serves the tail: the first with a listed copy to ask, or another if that one falls silent.
+  // One node serves the tail: the first with a listed copy to ask, or another if that one falls
+  // silent.
   Result<RegionRecord> ClaimTail(const std::string& why) {
     const NodeNumber self(node_.number);
     return store_->Change([&](RegionRecord record) -> Result<RegionRecord> {

@@ -1,8 +1,8 @@
 // HostLoop is the event loop that a region's daemon and a region's node have in common.
 //
 // It owns the row store, the gateway, the sockets and the background threads, and carries out the
-// effects of a protocol machine. A subclass owns that machine: a Region in daemon_host.cc, and a Node
-// in daemon/node/node_host.cc. The methods are defined in region_host.cc.
+// effects of a protocol machine. A subclass owns that machine: a Region in daemon_host.cc, and a
+// Node in daemon/node/node_host.cc. The methods are defined in region_host.cc.
 //
 // Not thread safe, except for what its HTTP threads call.
 #pragma once

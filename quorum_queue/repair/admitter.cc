@@ -165,8 +165,9 @@ void Admitter::Impl::GiveUpAmnesiacs(uint16_t group) {
     if (!takes_part(1) || !takes_part(2)) continue;
     if (!std::exchange(replica.gives_up, true)) Note(amnesiac, AdmissionNote::kGivesUp);
     const Admit admit{0, DiskOf(amnesiac), replica.proposed, Admission::kAmnesiac};
-    // The write fails for a keeper that has been replaced, whose record of the lives is out of date.
-    if (options.shares_store && !HOMEPORT_PLANTED("gives-up-before-stored")) {
+    // The write fails for a keeper that has been replaced, whose record of the lives is out of
+    // date.
+    if (options.shares_store) {
       after_store.push_back({amnesiac, admit});
     } else {
       Send(amnesiac, admit);

@@ -23,6 +23,7 @@ namespace {
 
 // If the node has not looked for this long, it has stood still.
 constexpr core::Duration kStoodStillAfter = 3 * kHeartbeatEvery;
+constexpr core::Duration kCatchUpWithin = 1500ms;
 constexpr core::Duration kOthersLearnGroupsWithin = 3s;
 // How long a copy may be behind while the replicas are running out of space.
 constexpr core::Duration kUnlistWhenFullAfter = 1min;
@@ -253,8 +254,7 @@ void Node::Impl::On(EndOfTurn& event) {
     relay.EndOfTurn(now, failover.view(), unapplied_bytes, out);
     for (RelayedFound& found : relay.TakeFound()) output->found.push_back(std::move(found));
     Shard& state = shards[shard.value()];
-    const bool is_ready = relay.IsReady() || HOMEPORT_PLANTED("serves-before-relay");
-    if (state.term != WriterEpoch() && !state.may_serve && is_ready) {
+    if (state.term != WriterEpoch() && !state.may_serve && relay.IsReady()) {
       state.may_serve = must_turn = true;
       StepRegion(MayServe{shard});
     }
@@ -358,22 +358,25 @@ void Node::Impl::Look() {
     const Claim* claim = ClaimIn(other, shard);
     const WriterEpoch promised =
         std::max(watch.PromisedOf(StreamOf(shard)), watch.PromisedOf(relay_stream));
+    const bool must_regrant = CounterOf(state.epoch) <= record.regrant_above && now >= regrant_at &&
+                              spare && CounterOf(spare->epoch) > record.regrant_above;
+    // A candidate took the keeper's role and then died without fencing anything.
+    const bool is_outbid = shard == ShardId(0) && state.serves && record.keeper > keeper_term &&
+                           HasGrantFor(shard) &&
+                           NewestClaim(others, shard, &Claim::is_healthy) == nullptr;
     if (claim && claim->open_epoch > state.epoch) {
       StepDown(shard, "replaced");
     } else if (promised > state.epoch && !HOMEPORT_PLANTED("no-read-index")) {
       StepDown(shard, "fenced");
-    } else if (CounterOf(state.epoch) <= record.regrant_above && now >= regrant_at && spare &&
-               CounterOf(spare->epoch) > record.regrant_above) {
+    } else if (must_regrant || is_outbid) {
       Open(shard);
-    } else if (shard == ShardId(0) && state.serves && record.keeper > keeper_term &&
-               HasGrantFor(shard) && NewestClaim(others, shard, &Claim::is_healthy) == nullptr) {
-      Open(shard);  // A candidate took the keeper's role and then died without fencing anything.
     }
   }
 
   DescribeSelf();
   const std::vector<const Heartbeat*> alive = Alive();
-  const std::vector<ShardId> to_open = election.Decide(now, own, alive);
+  std::vector<ShardId> to_open = election.Decide(now, own, alive);
+  std::erase_if(to_open, [&](ShardId shard) { return WaitsToCatchUp(shard, others); });
   for (const ShardId shard : to_open) Open(shard);
   if (!to_open.empty()) DescribeSelf();
   for (ShardId shard(0); shard.value() < shards.size(); ++shard) {
@@ -389,6 +392,16 @@ void Node::Impl::Look() {
   beat_at = now + kHeartbeatEvery;
   ++own.count;
   output->heartbeat = own;
+}
+
+// A planned move stops the shard until the successor has applied everything, so it waits for a
+// moment at which the successor has all that the primary's last heartbeat names.
+bool Node::Impl::WaitsToCatchUp(ShardId shard, const std::vector<const Heartbeat*>& others) {
+  const Claim* claim = ClaimIn(NewestClaim(others, shard, &Claim::is_healthy), shard);
+  if (claim == nullptr || region.AppliedOf(StreamOf(shard)) >= claim->applied) return false;
+  Instant& waits_until = shards[shard.value()].move_by;
+  if (now > waits_until + kCatchUpWithin) waits_until = now + kCatchUpWithin;
+  return now < waits_until;
 }
 
 // The replicas in this node's zone, unless they are silent or cut off from the primaries.

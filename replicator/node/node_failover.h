@@ -1,9 +1,9 @@
 // NodeFailover is a node's part in failing over another region.
 //
 // It keeps the newest FailoverView that the node has seen, in the global coordination store or in a
-// relay stream. The primaries freeze by appending that view (relay_streams/shard_relay.h). The leader
-// reports the region's positions once every relay stream is frozen, and confirms once the cuts are
-// applied. Nothing needs a flush, because all of it is committed in the relay streams.
+// relay stream. The primaries freeze by appending that view (relay_streams/shard_relay.h). The
+// leader reports the region's positions once every relay stream is frozen, and confirms once the
+// cuts are applied. Nothing needs a flush, because all of it is committed in the relay streams.
 //
 // It does no I/O and reads no clock. Not thread safe. See docs/nodes.md.
 #pragma once

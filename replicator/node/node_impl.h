@@ -31,6 +31,7 @@ struct Node::Impl {
     // What another node's primary has kept. It holds here once the stream is applied to `kept_at`.
     std::vector<KeptIntents> kept;
     Seq kept_at;
+    Instant move_by;  // A planned move to this node waits no longer than this.
   };
 
   Impl(NodeOptions o, core::Store* store, RegionRecord r);
@@ -65,6 +66,7 @@ struct Node::Impl {
   void LookAtRounds();
   // Refreshes `own`, holds the elections, and sends a heartbeat if one is due.
   void Look();
+  bool WaitsToCatchUp(ShardId shard, const std::vector<const Heartbeat*>& others);
   uint8_t BestSlot() const;
   void Trim();
   void LookAtCopies(const std::vector<const Heartbeat*>& alive);
@@ -98,6 +100,8 @@ struct Node::Impl {
   Round wanted_round;
   Round wanted_barrier;
   std::map<CopyId, Instant> behind_since;
+  // When any primary last heard from each foreign stream. It bridges the time of a promotion.
+  std::map<StreamId, Instant> heard_at;
   std::optional<CopyId> to_unlist;
   std::optional<Instant> looked_at;
   Instant beat_at;

@@ -125,7 +125,7 @@ void Node::Impl::DescribeSelf() {
   const bool reaches_queue = watch.ReachesAllGroups(now);
   const bool is_able = reaches_queue && IsListed() && record.over.empty() && !is_store_failing &&
                        !has_gap && !own.is_leaving;
-  bool is_caught_up = reaches_queue && !is_store_failing && !has_gap;
+  bool is_caught_up = reaches_queue && watch.IsFresh(now) && !is_store_failing && !has_gap;
   if (own.record.version != record.version) own.record = record;
   own.lag_entries = 0;
   own.wants_together = false;
@@ -148,7 +148,13 @@ void Node::Impl::DescribeSelf() {
   own.is_caught_up = is_caught_up;
   const std::vector<const Heartbeat*> alive = Alive();
   for (ShardId shard(0); shard.value() < shards.size(); ++shard) {
-    const bool sees_primary = NewestClaim(alive, shard, &Claim::is_healthy) != nullptr;
+    const Claim* claim = ClaimIn(NewestClaim(alive, shard, &Claim::is_healthy), shard);
+    const bool sees_primary = claim != nullptr;
+    for (size_t i = 0; sees_primary && i < claim->pulled.size(); ++i) {
+      const PulledStream& pulled = claim->pulled[i];
+      if (pulled.heard_ms_ago < 0) continue;
+      heard_at[pulled.stream] = now - std::chrono::milliseconds(pulled.heard_ms_ago);
+    }
     must_beat |=
         std::exchange(own.shards[shard.value()].sees_primary, sees_primary) != sees_primary;
   }
@@ -249,6 +255,9 @@ RegionStatus Node::Status() const {
   const Impl& node = *impl_;
   RegionStatus status = node.region.Status();
   node.failover.AddTo(&status.takeover);
+  for (const auto& [stream, at] : node.heard_at) {
+    if (StreamLag* lag = FindLag(status.streams, stream)) lag->heard = at;
+  }
   const std::vector<const Heartbeat*> others = node.peers.Alive(node.now);
   for (ShardStatus& shard : status.shards) {
     const bool is_here = node.shards[shard.shard.value()].term != WriterEpoch();

@@ -23,6 +23,7 @@ constexpr core::Duration kCurrentFor = 300ms;
 constexpr core::Duration kReachableFor = 1s;
 constexpr core::Duration kQuorumLostAfter = 2s;
 constexpr core::Duration kSampleEvery = 300ms;
+constexpr core::Duration kStaleAfter = 2 * kSampleEvery;
 // The last fifth of a replica's space is kept for the relay streams.
 constexpr uint64_t kUsedPerFreeMax = 4;
 
@@ -54,16 +55,25 @@ Instant QueueWatch::NextDeadline() const {
   return began_at_ + (is_wanted_ || is_hurried_ ? kHurriedRoundEvery : kRoundEvery);
 }
 
+void QueueWatch::Sample() {
+  committed_earlier_ = committed_lately_;
+  for (ShardId shard(0); shard.value() < shards_; ++shard) {
+    for (const StreamId stream : {StreamId(self_, shard), RelayStreamOf(self_, shard)}) {
+      committed_lately_[IndexOf(stream)] = CommittedOf(stream);
+    }
+  }
+}
+
+bool QueueWatch::IsFresh(Instant now) const {
+  return round_ != Round() && stale_until_ == Round() && now - began_at_ <= kStaleAfter;
+}
+
 void QueueWatch::EndOfTurn(Instant now, Outbox* out) {
   if (now >= sample_at_) {
     sample_at_ = now + kSampleEvery;
-    committed_earlier_ = committed_lately_;
-    for (ShardId shard(0); shard.value() < shards_; ++shard) {
-      for (const StreamId stream : {StreamId(self_, shard), RelayStreamOf(self_, shard)}) {
-        committed_lately_[IndexOf(stream)] = CommittedOf(stream);
-      }
-    }
+    Sample();
   }
+  if (round_ == Round() || now - began_at_ > kStaleAfter) stale_until_ = round_ + 1;
   if (now < NextDeadline()) return;
   ++round_;
   began_at_ = now;
@@ -97,6 +107,11 @@ void QueueWatch::Answer(Instant now, uint8_t replica, const qq::StatusAnswer& an
       known.streams[IndexOf(status.stream)] = status;
     }
   }
+  const auto is_fresh = [&](const auto& one) { return one.second.round >= stale_until_; };
+  if (stale_until_ == Round() || std::ranges::count_if(replicas_, is_fresh) < 2) return;
+  stale_until_ = Round();
+  Sample();
+  committed_earlier_ = committed_lately_;
 }
 
 std::vector<const QueueWatch::Replica*> QueueWatch::MembersOf(const qq::Group& group) const {

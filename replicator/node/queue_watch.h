@@ -1,7 +1,7 @@
 // QueueWatch polls the region's replicas for their status, in numbered rounds.
 //
-// The responses tell a primary that it has not been replaced (the read index), tell any node how far
-// it must apply a stream to have seen every acknowledged write (the barrier), and show which
+// The responses tell a primary that it has not been replaced (the read index), tell any node how
+// far it must apply a stream to have seen every acknowledged write (the barrier), and show which
 // replicas are reachable and current.
 //
 // Invariant: a response counts for a round only if its request was sent in that round or later.
@@ -53,6 +53,8 @@ class QueueWatch {
   Seq CommittedOf(StreamId stream) const;
   // What was committed a moment ago. A node or a replica that lacks it is behind.
   Seq CommittedEarlier(StreamId stream) const { return committed_earlier_[IndexOf(stream)]; }
+  // Whether CommittedEarlier can be trusted. It cannot just after a start or a standstill.
+  bool IsFresh(Instant now) const;
   Seq TrimmedOf(StreamId stream) const;
 
   // Whether two replicas of every group respond, as opening a stream requires.
@@ -74,6 +76,7 @@ class QueueWatch {
     std::vector<quorum_queue::StreamStatus> streams;  // By IndexOf.
   };
   size_t IndexOf(StreamId stream) const;
+  void Sample();
   // Returns the group's replicas that have responded from the disks that the group names.
   std::vector<const Replica*> MembersOf(const quorum_queue::Group& group) const;
   size_t CountHeardSince(const quorum_queue::Group& group, Instant since) const;
@@ -92,6 +95,7 @@ class QueueWatch {
   std::vector<Seq> committed_earlier_;
   std::vector<Seq> committed_lately_;
   Instant sample_at_;
+  Round stale_until_;  // If not 0, the samples are stale until two replicas respond to this round.
 };
 
 }  // namespace homeport::replicator

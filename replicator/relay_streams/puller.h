@@ -1,4 +1,5 @@
-// Puller gets the entries of one foreign stream for the primary that appends them to a relay stream.
+// Puller gets the entries of one foreign stream for the primary that appends them to a relay
+// stream.
 //
 // It has three sources: the replicas of the stream's home; other regions, up to the cut of a
 // failover; and the relay log of the daemon that this region was converted from.

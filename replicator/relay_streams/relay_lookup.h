@@ -2,8 +2,9 @@
 // failover.
 //
 // It serves one request at a time, by reading the stream from the nearest index point. It remembers
-// how far it came, so a region that fetches a stream piece by piece causes one pass over the records.
-// A replica keeps one subscription per stream and connection, so only the primary may use it.
+// how far it came, so a region that fetches a stream piece by piece causes one pass over the
+// records. A replica keeps one subscription per stream and connection, so only the primary may use
+// it.
 //
 // It does no I/O and reads no clock. Not thread safe.
 #pragma once

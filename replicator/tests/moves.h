@@ -37,9 +37,11 @@ class Moves {
     const size_t to = world_.Random(world_.regions());
     ++asked_;
     world_.Do(asks, core::MoveHome{uin, world_.incarnation(to)},
-              [this](const core::CommandResult& result) {
-                // Nobody is moved into a region that is drained or blocked.
-                const bool is_closed = result.status.code() == Code::kRefused;
+              [this, to](const core::CommandResult& result) {
+                // Nobody is moved into a region that is drained, blocked or dead.
+                const bool is_closed =
+                    result.status.code() == Code::kRefused ||
+                    (result.status.code() == Code::kBadRequest && world_.IsDead(to));
                 EXPECT_TRUE(result.status.ok() || is_closed) << result.status;
                 ++answered_;
                 moved_ += result.changed;

@@ -33,11 +33,13 @@ const core::CommandResult kBroken{
 
 }  // namespace
 
-World::World(WorldOptions options)
+World::World(WorldOptions options, const MakeDriver& make_driver)
     : options_(std::move(options)),
       random_(options_.seed),
       witness_(options_.shards, &takeovers_, &violations_) {
   for (size_t i = 0; i < options_.regions; ++i) AddNode();
+  for (size_t i = 0; make_driver && i < options_.regions; ++i)
+    nodes_[i].driver = make_driver(this, i);
   for (size_t i = 0; i < options_.regions; ++i) StartRegion(i);
 }
 
@@ -78,7 +80,7 @@ bool World::StepOnce(Instant until) {
   std::optional<Instant> first;
   size_t due = 0;
   for (size_t i = 0; i < nodes_.size(); ++i) {
-    if (!Answers(i)) continue;
+    if (nodes_[i].region == nullptr || nodes_[i].paused) continue;
     if (!nodes_[i].deadline.has_value()) nodes_[i].deadline = nodes_[i].region->NextDeadline();
     const std::optional<Instant> deadline = *nodes_[i].deadline;
     if (!deadline.has_value()) continue;
@@ -150,6 +152,10 @@ void World::StartRegion(size_t at) {
     options.regions.push_back(incarnation(i));
     options.replicas[incarnation(i)] = ReplicasOf(i);
   }
+  if (node.driver != nullptr) {
+    node.is_driven = true;
+    return node.driver->Start(options);
+  }
   std::vector<qq::Grant> grants;
   for (uint16_t shard = 0; shard < options_.shards; ++shard) grants.push_back(NextGrant(at));
   core::Store* rows = &node.store;
@@ -166,6 +172,7 @@ void World::StartRegion(size_t at) {
 
 const core::StoreView& World::rows(size_t region) const {
   const Node& node = nodes_[region];
+  if (node.is_driven) return node.driver->rows();
   if (node.rows != nullptr) return *node.rows;
   return node.store;
 }
@@ -195,7 +202,9 @@ void World::GrantGroups(size_t region, const std::vector<uint32_t>& ids, uint32_
 void World::SetGroups(size_t region, const std::vector<uint32_t>& ids, uint32_t draining) {
   GrantGroups(region, ids, draining);
   for (size_t at = 0; at < nodes_.size(); ++at) {
-    if (at == region) {
+    if (at == region && nodes_[at].driver != nullptr) {
+      nodes_[at].driver->SetGroups(nodes_[at].groups);
+    } else if (at == region) {
       StepRegion(at, Regrant{NextGrant(at)});
     } else {
       StepRegion(at, ReplicasChanged{incarnation(region), ReplicasOf(region)});
@@ -211,6 +220,7 @@ void World::StepRegion(size_t at, RegionEvent event) {
     return;
   }
   if (!Runs(at)) return;
+  if (node.is_driven) return node.driver->Tell(event);
   if (node.paused) {
     node.waiting.push_back(std::move(event));
     return;
@@ -220,6 +230,35 @@ void World::StepRegion(size_t at, RegionEvent event) {
   node.deadline.reset();
   EndTurnSoon(at);
   Carry(at, std::move(effects));
+}
+
+void World::Deliver(size_t at, uint64_t process, RegionEvent event) {
+  if (process >= RegionDriver::kFirstProcess) {
+    nodes_[at].driver->Deliver(process, std::move(event));
+  } else if (nodes_[at].life == process) {
+    StepRegion(at, std::move(event));
+  }
+}
+
+void World::CarryFor(size_t at, uint64_t process, const FullableStore& store, RegionEffect effect) {
+  if (auto* send = std::get_if<SendToQueue>(&effect)) {
+    const auto* news = std::get_if<qq::Append>(&send->request);
+    if (news != nullptr && news->stream.shard().value() < options_.shards) {
+      CheckTrim(at, store, news->stream, news->trimmed);
+      TraceAppend(now_, *news);
+    }
+    SendToReplica(at, process, std::move(*send));
+  } else if (const auto* fetch = std::get_if<FetchRelay>(&effect)) {
+    AskRelay(at, process, *fetch);
+  } else {
+    std::vector<RegionEffect> effects;
+    effects.push_back(std::move(effect));
+    Carry(at, std::move(effects));
+  }
+}
+
+void World::Finish(size_t at, Ticket ticket, const core::CommandResult& result) {
+  if (nodes_[at].attempts.contains(ticket)) Carry(at, {Done{ticket, result}});
 }
 
 void World::EndTurnSoon(size_t at) {
@@ -244,7 +283,7 @@ core::WallMs World::WallOf(size_t region) const {
 
 void World::Pause(size_t at, core::Duration duration) {
   Node& node = nodes_[at];
-  if (!Answers(at)) return;
+  if (!Answers(at) || node.is_driven) return;
   node.paused = true;
   for (const auto& [ticket, attempt] : node.attempts) {
     if (!attempt.inside) GiveUpSoon(at, ticket);
@@ -279,13 +318,13 @@ void World::Carry(size_t at, std::vector<RegionEffect> effects) {
         if (options_.plant == PlantedBug::kTrimsOneTooFar && news->trimmed > Seq(0)) {
           news->trimmed = std::min(news->trimmed + 1, news->committed);
         }
-        CheckTrim(at, news->stream, news->trimmed);
+        CheckTrim(at, node.store, news->stream, news->trimmed);
         TraceAppend(now_, *news);
       }
-      SendToReplica(at, std::move(*send));
+      SendToReplica(at, node.life, std::move(*send));
     } else if (auto* append = std::get_if<RelayAppend>(&effect)) {
       CHECK(!append->run.empty(), "only entries go to the relay log", append->stream);
-      NoteEntries(*append);
+      Witnessed(append->stream, append->run);
       node.relay_unsynced.push_back(std::move(*append));
       SyncRelaySoon(at);
     } else if (auto* load = std::get_if<LoadRelay>(&effect)) {
@@ -296,7 +335,7 @@ void World::Carry(size_t at, std::vector<RegionEffect> effects) {
     } else if (std::holds_alternative<FlushStore>(effect)) {
       FlushStoreSoon(at);
     } else if (auto* release = std::get_if<ReleaseRelay>(&effect)) {
-      CheckTrim(at, release->stream, release->through);
+      CheckTrim(at, node.store, release->stream, release->through);
       auto& runs = node.relay[release->stream];
       // Whole runs, as whole segments on a disk.
       while (!runs.empty() && runs.begin()->second.last() <= release->through) {
@@ -322,7 +361,7 @@ void World::Carry(size_t at, std::vector<RegionEffect> effects) {
         }
       });
     } else if (auto* fetch = std::get_if<FetchRelay>(&effect)) {
-      AskRelay(at, *fetch);
+      AskRelay(at, node.life, *fetch);
     } else if (std::holds_alternative<AnswerTakeover>(effect) ||
                std::holds_alternative<ConfirmTakeover>(effect)) {
       clerk_(at, effect);
@@ -380,6 +419,7 @@ void World::Kill(size_t at) {
 
 std::map<Ticket, World::Attempt> World::StopRegion(size_t at) {
   Node& node = nodes_[at];
+  if (std::exchange(node.is_driven, false)) node.store = node.driver->Stop();
   node.region.reset();
   node.rows.reset();
   node.paused = false;
@@ -410,15 +450,19 @@ core::Duration World::Delay(size_t a, size_t b) {
 }
 
 // What cannot be reached answers nothing, which its asker's driver says in time.
-void World::AskRelay(size_t from, const FetchRelay& fetch) {
+void World::AskRelay(size_t from, uint64_t process, const FetchRelay& fetch) {
   const size_t to = fetch.at.value() - 1u;
   const bool lost = Lost(from, to);
-  At(lost ? milliseconds(300) : Delay(from, to), [=, this, life = nodes_[from].life] {
-    RelayFetched answer{fetch.stream, fetch.from, {}};
-    if (!lost && Answers(to)) answer.run = LoadFrom(nodes_[to], {fetch.stream, fetch.from});
-    At(Delay(to, from), [=, this] {
-      if (nodes_[from].life == life) StepRegion(from, answer);
-    });
+  At(lost ? milliseconds(300) : Delay(from, to), [=, this] {
+    const auto respond = [=, this, has_responded = std::make_shared<bool>()](qq::EntryRun run) {
+      if (std::exchange(*has_responded, true)) return;
+      const RelayFetched answer{fetch.stream, fetch.from, std::move(run)};
+      At(Delay(to, from), [=, this] { Deliver(from, process, answer); });
+    };
+    if (lost || !Answers(to)) return respond({});
+    if (!nodes_[to].is_driven) return respond(LoadFrom(nodes_[to], {fetch.stream, fetch.from}));
+    nodes_[to].driver->LookUp(fetch.stream, fetch.from, respond);
+    At(seconds(1), [respond] { respond({}); });
   });
 }
 
@@ -429,9 +473,11 @@ void World::GiveOutTail(size_t region) {
   for (size_t r = 0; r < replicas(); ++r) StartReplica(region, r);
   std::vector<qq::Grant> grants;
   for (uint16_t shard = 0; shard < options_.shards; ++shard) grants.push_back(NextGrant(region));
-  node.closer = std::make_unique<StreamCloser>(
-      incarnation(region), std::move(grants), RestateTrimmed(region),
-      [this, region](SendToQueue send) { SendToReplica(region, std::move(send)); });
+  node.closer =
+      std::make_unique<StreamCloser>(incarnation(region), std::move(grants), RestateTrimmed(region),
+                                     [this, region](SendToQueue send) {
+                                       SendToReplica(region, nodes_[region].life, std::move(send));
+                                     });
   TickCloser(region);
 }
 
@@ -441,6 +487,7 @@ StreamCloser::Entries World::RestateTrimmed(size_t at) const {
   StreamCloser::Entries entries;
   for (const auto& replica : nodes_[at].replicas) {
     for (const auto& held : replica->Status().streams) {
+      if (held.stream.shard().value() >= shards()) continue;  // It is a relay stream.
       if (held.trimmed <= death.CutOf(held.stream) || entries.contains(held.stream)) continue;
       const auto append = [&](std::string entry) {
         entries[held.stream].push_back(std::move(entry));
@@ -462,8 +509,8 @@ void World::TickCloser(size_t at) {
 }
 
 // All that is given out, in order to its end.
-bool World::TailsAreRead(size_t heir) const {
-  for (const TailStatus& tail : nodes_[heir].region->Status().takeover.tails) {
+bool World::TailsAreRead(const RegionStatus& heir) const {
+  for (const TailStatus& tail : heir.takeover.tails) {
     const auto& closer = nodes_[tail.stream.incarnation().value() - 1u].closer;
     if (closer == nullptr) continue;
     if (!closer->done() || tail.reconciled < closer->ends().at(tail.stream)) return false;
@@ -471,19 +518,17 @@ bool World::TailsAreRead(size_t heir) const {
   return true;
 }
 
-void World::SendToReplica(size_t from, SendToQueue send) {
+void World::SendToReplica(size_t from, uint64_t process, SendToQueue send) {
   const size_t to = send.region.value() - 1u;
   const auto* read = std::get_if<qq::Read>(&send.request);
   if (read != nullptr && !nodes_[to].replicas[send.replica]->up()) {
     // As a connection that has ended tells.
     const qq::ReadNotSent unsent{read->stream, read->session};
-    At(core::Duration(0), [this, from, life = nodes_[from].life, unsent] {
-      if (nodes_[from].life == life) StepRegion(from, unsent);
-    });
+    At(core::Duration(0), [this, from, process, unsent] { Deliver(from, process, unsent); });
     return;
   }
   if (Lost(from, to)) return;
-  const qq::ReplicaPeer peer(from << 32 | nodes_[from].life);
+  const qq::ReplicaPeer peer(from << 32 | process);
   const uint64_t life = nodes_[to].replica_life[send.replica];
   At(Delay(from, to), [this, to, peer, life, what = std::move(send)]() mutable {
     SimReplica& replica = *nodes_[to].replicas[what.replica];
@@ -499,8 +544,7 @@ void World::SendAnswers(size_t region, size_t replica, std::vector<SimReplica::O
     const uint64_t life = one.peer.value() & UINT32_MAX;
     if (Lost(region, to)) continue;
     At(Delay(region, to), [this, to, life, region, replica, answer = std::move(one.answer)] {
-      if (nodes_[to].life != life) return;
-      StepRegion(to, QueueAnswer{incarnation(region), static_cast<uint8_t>(replica), answer});
+      Deliver(to, life, QueueAnswer{incarnation(region), static_cast<uint8_t>(replica), answer});
     });
   }
 }
@@ -547,16 +591,16 @@ void World::FlushStoreSoon(size_t at) {
   });
 }
 
-void World::NoteEntries(const RelayAppend& append) {
-  std::string_view rest = append.run.body.view();
-  Seq seq = append.run.first;
-  for (const uint32_t size : append.run.sizes) {
+void World::Witnessed(StreamId stream, const qq::EntryRun& run) {
+  std::string_view rest = run.body.view();
+  Seq seq = run.first;
+  for (const uint32_t size : run.sizes) {
     const std::string_view payload = rest.substr(0, size);
-    for (const core::EntryIntent& one : core::IntentsOfEntry(append.stream, seq, payload)) {
-      intents_[append.stream][{seq, one.intent.index}] = {one.region, one.intent.shard};
+    for (const core::EntryIntent& one : core::IntentsOfEntry(stream, seq, payload)) {
+      intents_[stream][{seq, one.intent.index}] = {one.region, one.intent.shard};
       witness_.SeeIntent(one.intent);
     }
-    witness_.SeeEntry(append.stream, payload);
+    witness_.SeeEntry(stream, payload);
     rest.remove_prefix(size);
     ++seq;
   }
@@ -624,6 +668,7 @@ void World::Try(size_t at, core::Command command, OnDone on_done) {
   }
   const Ticket ticket(++next_ticket_);
   nodes_[at].attempts[ticket] = {command, std::move(on_done)};
+  if (nodes_[at].is_driven) return nodes_[at].driver->Try(ticket, command);
   if (nodes_[at].paused) GiveUpSoon(at, ticket);
   StepRegion(at, Execute{ticket, std::move(command)});
 }
@@ -688,6 +733,7 @@ void World::StopChaos() {
     nodes_[i].store.full = false;
     nodes_[i].clock_off = core::WallMs(0);
     GoOn(i);
+    if (nodes_[i].driver != nullptr) nodes_[i].driver->Heal();
     if (!Runs(i) && (IsDead(i) || !HasLived(i))) continue;
     for (size_t r = 0; r < nodes_[i].replicas.size(); ++r) StartReplica(i, r);
     if (!Runs(i)) StartRegion(i);
@@ -718,8 +764,15 @@ bool World::IsInTail(core::MessageId message) const {
   return !GivesOutTail(by->second) && witness_.IsInTail(message);
 }
 
+std::vector<RegionStatus> World::StatusesOf(size_t at) const {
+  if (!Runs(at)) return {};
+  if (nodes_[at].is_driven) return nodes_[at].driver->Statuses();
+  return {nodes_[at].region->Status()};
+}
+
 bool World::AtRest() const {
   std::map<StreamId, Seq> ends;
+  std::vector<RegionStatus> all;
   for (size_t home = 0; home < nodes_.size(); ++home) {
     if (IsDead(home)) {
       for (uint16_t shard = 0; shard < options_.shards; ++shard) {
@@ -728,22 +781,24 @@ bool World::AtRest() const {
       }
       continue;
     }
-    if (!Runs(home)) return false;
-    for (const ShardStatus& shard : nodes_[home].region->Status().shards) {
-      if (!shard.ready || shard.commands_queued > 0 || shard.intents_pending > 0) return false;
-      if (shard.writer.next != shard.applied + 1) return false;
-      ends[{incarnation(home), shard.shard}] = shard.applied;
+    std::vector<RegionStatus> statuses = StatusesOf(home);
+    if (statuses.empty()) return false;
+    for (RegionStatus& status : statuses) {
+      for (const ShardStatus& shard : status.shards) {
+        if (!shard.ready || shard.commands_queued > 0 || shard.intents_pending > 0) return false;
+        if (shard.writer.next != shard.applied + 1) return false;
+        ends[{incarnation(home), shard.shard}] = shard.applied;
+      }
+      all.push_back(std::move(status));
     }
   }
-  for (size_t at = 0; at < nodes_.size(); ++at) {
-    if (IsDead(at)) continue;
-    const TakeoverStatus takeover = nodes_[at].region->Status().takeover;
-    if (takeover.known != takeovers_.count()) return false;
-    for (const RoleStatus& role : takeover.roles) {
+  for (const RegionStatus& status : all) {
+    if (status.takeover.known != takeovers_.count()) return false;
+    for (const RoleStatus& role : status.takeover.roles) {
       if (!role.ready) return false;
     }
-    if (!TailsAreRead(at)) return false;
-    for (const StreamLag& lag : nodes_[at].region->Status().streams) {
+    if (!TailsAreRead(status)) return false;
+    for (const StreamLag& lag : status.streams) {
       if (lag.applied != ends[lag.stream]) return false;
     }
   }

@@ -25,6 +25,7 @@
 #include "core/store/memory_store.h"
 #include "replicator/region.h"
 #include "replicator/tests/fullable_store.h"
+#include "replicator/tests/region_driver.h"
 #include "replicator/tests/sim_replica.h"
 #include "replicator/tests/stream_closer.h"
 #include "replicator/tests/witness.h"
@@ -63,7 +64,10 @@ class World {
  public:
   using OnDone = std::function<void(const core::CommandResult&)>;
 
-  explicit World(WorldOptions options);
+  // Returns the driver of a region, or null for a region that is one daemon.
+  using MakeDriver = std::function<std::unique_ptr<RegionDriver>(World* world, size_t region)>;
+
+  explicit World(WorldOptions options, const MakeDriver& make_driver = nullptr);
 
   // ---- time
   Instant now() const { return now_; }
@@ -108,7 +112,9 @@ class World {
   // One region more. Others know it from their next start on; it runs from FirstStart on.
   size_t AddRegion();
   void FirstStart(size_t region) { StartRegion(region); }
-  bool Runs(size_t region) const { return nodes_[region].region != nullptr; }
+  bool Runs(size_t region) const {
+    return nodes_[region].region != nullptr || nodes_[region].is_driven;
+  }
   bool Answers(size_t region) const { return Runs(region) && !nodes_[region].paused; }
   // False: it joins, and has no part in anything yet.
   bool HasLived(size_t region) const { return nodes_[region].life > 0; }
@@ -141,6 +147,23 @@ class World {
   // A message that only a dead region acknowledged, beyond the cut, and that is not given out.
   bool IsInTail(core::MessageId message) const;
   const Witness& witness() const { return witness_; }
+
+  // ---- For a RegionDriver.
+  // Carries out an effect of one of its processes, whose disk is `store`.
+  void CarryFor(size_t region, uint64_t process, const FullableStore& store, RegionEffect effect);
+  void Finish(size_t region, Ticket ticket, const core::CommandResult& result);
+  // Shows the checks some entries that have reached another region.
+  void Witnessed(StreamId stream, const quorum_queue::EntryRun& run);
+  void Violate(std::string what) { violations_.push_back(std::move(what)); }
+  // The counter of the region's grants.
+  uint64_t& epochs(size_t region) { return epochs_[region]; }
+  const std::vector<quorum_queue::Group>& groups(size_t region) const {
+    return nodes_[region].groups;
+  }
+  const WorldOptions& options() const { return options_; }
+  const core::Takeovers& committed() const { return takeovers_; }
+  core::WallMs WallOf(size_t region) const;
+  core::Duration Delay(size_t region_a, size_t region_b);
 
   // ---- what is there
   size_t regions() const { return nodes_.size(); }
@@ -201,8 +224,10 @@ class World {
     FullableStore store;
     std::unique_ptr<core::BufferedStore> rows;  // of a region that runs, and buffers
     std::unique_ptr<Region> region;
-    uint64_t life = 0;  // messages of an earlier one are dropped
-    size_t known = 0;   // regions that it knows
+    std::unique_ptr<RegionDriver> driver;
+    bool is_driven = false;  // The driver has been started.
+    uint64_t life = 0;       // messages of an earlier one are dropped
+    size_t known = 0;        // regions that it knows
     bool counts = true;
     std::vector<std::unique_ptr<SimReplica>> replicas;
     std::vector<uint64_t> replica_life;  // by number
@@ -234,26 +259,26 @@ class World {
   void EndTurnSoon(size_t at);
   void GoOn(size_t at);
   void GiveUpSoon(size_t at, Ticket ticket);
-  core::WallMs WallOf(size_t region) const;
   void Carry(size_t at, std::vector<RegionEffect> effects);
-  void SendToReplica(size_t from, SendToQueue send);
-  void AskRelay(size_t from, const FetchRelay& fetch);
+  // `process` is the life of the region's daemon, or the number of a driver's process.
+  void Deliver(size_t at, uint64_t process, RegionEvent event);
+  void SendToReplica(size_t from, uint64_t process, SendToQueue send);
+  void AskRelay(size_t from, uint64_t process, const FetchRelay& fetch);
+  std::vector<RegionStatus> StatusesOf(size_t at) const;
   StreamCloser::Entries RestateTrimmed(size_t at) const;
   void TickCloser(size_t at);
-  bool TailsAreRead(size_t heir) const;
+  bool TailsAreRead(const RegionStatus& heir) const;
   void SendAnswers(size_t region, size_t replica, std::vector<SimReplica::Out> out);
   void SyncSoon(size_t region, size_t replica);
   void SyncRelaySoon(size_t region);
   void KeepInRelay(Node* node, const RelayAppend& append);
   void FlushStoreSoon(size_t region);
   // Trimming `stream` up to `through` at `region`: does everybody have it, does nobody miss it?
-  void CheckTrim(size_t region, StreamId stream, Seq through);
-  void NoteEntries(const RelayAppend& append);
+  void CheckTrim(size_t region, const FullableStore& store, StreamId stream, Seq through);
   void MoveTakeoverCursors(size_t region);
   quorum_queue::EntryRun LoadFrom(const Node& node, const LoadRelay& load) const;
   std::vector<RelayEnd> RelayEnds(const Node& node) const;
   bool Lost(size_t region_a, size_t region_b);
-  core::Duration Delay(size_t region_a, size_t region_b);
   bool StepOnce(Instant until);
 
   WorldOptions options_;

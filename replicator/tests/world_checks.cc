@@ -12,20 +12,22 @@
 
 namespace homeport::replicator {
 
-void World::CheckTrim(size_t at, StreamId stream, Seq through) {
+void World::CheckTrim(size_t at, const FullableStore& store, StreamId stream, Seq through) {
   Seq& checked = trim_checked_[{at, stream}];
   if (through <= checked) return;
   checked = through;
   for (size_t other = 0; other < nodes_.size(); ++other) {
     if (given_up_.contains(other) || !nodes_[other].counts || IsDead(other)) continue;
     if (IsDead(at) && !Knows(at, other)) continue;  // nobody asks the dead for it
-    const Seq applied = core::AppliedSeq(*nodes_[other].store.Flushed(), stream);
+    const Seq applied = nodes_[other].driver != nullptr
+                            ? nodes_[other].driver->FlushedOf(stream)
+                            : core::AppliedSeq(*nodes_[other].store.Flushed(), stream);
     if (applied < through) {
       violations_.push_back(fmt::format("region {} trims {} to {}, region {} has only {} on disk",
                                         at, stream, through, other, applied));
     }
   }
-  const auto flushed = nodes_[at].store.Flushed();
+  const auto flushed = store.Flushed();
   const core::StoreView& durable = *flushed;
   for (const auto& [place, address] : intents_[stream]) {
     if (place.seq > through) break;

@@ -1,9 +1,10 @@
 // NodeChoice decides to which node of a region a caller sends its requests.
 //
 // The caller stays with one node while it responds. After sending something, it pings that node
-// whenever it has been silent for a moment. If the node's connection closes, a ping goes unanswered,
-// or the node asks to be avoided, the caller pings all other nodes and moves to the first that
-// responds. It keeps probing node 0, which it prefers, and returns when that has recovered.
+// whenever it has been silent for a moment. If the node's connection closes, a ping goes
+// unanswered, or the node asks to be avoided, the caller pings all other nodes and moves to the
+// first that responds. It keeps probing node 0, which it prefers, and returns when that has
+// recovered.
 //
 // It does no I/O and reads no clock. Not thread safe.
 #pragma once
@@ -40,7 +41,8 @@ class NodeChoice {
 
   size_t current() const { return current_; }
   bool is_connected() const { return nodes_[current_].is_connected; }
-  // Returns whether requests in flight may be lost, because the caller has a new node or connection.
+  // Returns whether requests in flight may be lost, because the caller has a new node or
+  // connection.
   bool TakeRerouted() { return std::exchange(is_rerouted_, false); }
 
  private:

@@ -1,8 +1,8 @@
 // RegionLink is a caller's connection to the gateway of one region.
 //
-// To a region without nodes it is one socket. To a region with nodes it is a socket to one node at a
-// time, chosen by NodeChoice, and it tells its owner when requests in flight must be sent again. It
-// learns of further nodes from the responses to its pings.
+// To a region without nodes it is one socket. To a region with nodes it is a socket to one node at
+// a time, chosen by NodeChoice, and it tells its owner when requests in flight must be sent again.
+// It learns of further nodes from the responses to its pings.
 //
 // Not thread safe.
 #pragma once
@@ -59,8 +59,8 @@ class RegionLink {
 
   // Ignores the endpoints that the link already has.
   void AddNodes(const std::vector<std::string>& endpoints);
-  // Returns false if the socket takes nothing now. With nodes, a request that is sent while there is
-  // no connection is dropped, and a later Change asks for it again.
+  // Returns false if the socket takes nothing now. With nodes, a request that is sent while there
+  // is no connection is dropped, and a later Change asks for it again.
   bool Send(core::SharedBytes request);
   // Returns false if no response waits. A malformed response is returned as no bytes.
   bool Receive(core::SharedBytes* response);

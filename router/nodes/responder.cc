@@ -67,7 +67,7 @@ void Responder::Turn(Instant now, std::vector<NodeMessage>* responses) {
   for (std::deque<Held<NodeMessage>>& queue : unconfirmed_) {
     for (; !queue.empty(); queue.pop_front()) {
       Held<NodeMessage>& held = queue.front();
-      if (!IsCurrent(held.item) && !HOMEPORT_PLANTED("response-outlives-term")) continue;
+      if (!IsCurrent(held.item)) continue;
       if (node_->ConfirmedRound(held.item.shard) >= held.round) {
         responses->push_back(std::move(held.item));
       } else if (now >= held.deadline) {

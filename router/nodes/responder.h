@@ -1,9 +1,9 @@
-// Responder gives forwarded requests to the gateway of a shard's primary, and releases the gateway's
-// responses once they are linearizable.
+// Responder gives forwarded requests to the gateway of a shard's primary, and releases the
+// gateway's responses once they are linearizable.
 //
-// A response that follows the commit of a new entry is released at once. Any other response waits for
-// a read index round, which proves that this node was still the primary. A refusal may rest on rows of
-// other shards, which this node only follows, so the request is run again after a barrier.
+// A response that follows the commit of a new entry is released at once. Any other response waits
+// for a read index round, which proves that this node was still the primary. A refusal may rest on
+// rows of other shards, which this node only follows, so the request is run again after a barrier.
 //
 // Invariant: no response leaves that was computed in a term other than the current one.
 //
@@ -30,7 +30,8 @@ class Responder {
   Responder(NodeNumber self, uint16_t shards, replicator::Node* node, Gateway* gateway,
             GatewayOutput* output);
 
-  // Drops the request unless this node serves its shard in its term. Its sender then sends it again.
+  // Drops the request unless this node serves its shard in its term. Its sender then sends it
+  // again.
   void Serve(core::Instant now, NodeMessage request);
   void ServeLocal(core::Instant now, DispatcherOutput::Local request);
   // Moves the responses to forwarded requests out of the gateway's output, and appends those that

@@ -6,6 +6,7 @@ homeport_script_test(compat.client_program client_program_test.py SECONDS 5 BUSY
 homeport_script_test(compat.interfaces interfaces_test.py SECONDS 45 BUSY ARGS ${CMAKE_BINARY_DIR})
 if(NOT HOMEPORT_SANITIZE)  # A sanitizer must be loaded first, and so must libfaketime.
   homeport_script_test(compat.stored_data stored_data_test.py SECONDS 15 BUSY)
+  homeport_script_test(compat.conversion conversion_test.py SECONDS 30 BUSY)
   homeport_script_test(compat.queue_program queue_program_test.py SECONDS 20 BUSY
     ARGS ${CMAKE_BINARY_DIR} ${CMAKE_CXX_COMPILER})
 endif()

@@ -6,10 +6,11 @@ PARTS = ["accounts", "messages", "contacts", "groups", "records", "handles", "id
          "operator"]
 
 
-def main() -> None:
+def check_program(*options: str) -> None:
     with scratch_directory() as root, Cluster(root / "data") as cluster:
-        cluster.up("--regions", "sh,hk", "--shards", "2")
-        output = run([program("compat-client-program"), cluster.region("sh")["gateway"],
+        cluster.up("--regions", "sh,hk", "--shards", "2", *options)
+        region = cluster.region("sh")
+        output = run([program("compat-client-program"), region.get("node", [region])[-1]["gateway"],
                       cluster.config()["secret"]])
         check(output.splitlines() == [f"ok: {part}" for part in PARTS], output)
         cluster.settle()
@@ -19,4 +20,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    check_program()
+    check_program("--nodes", "3")

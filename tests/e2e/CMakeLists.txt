@@ -24,6 +24,8 @@ homeport_e2e_test(import_own_quiet import_test.py SECONDS 5 ARGS own quiet)
 homeport_e2e_test(migrate migrate_test.py SECONDS 20 TIMEOUT 900)
 homeport_e2e_test(names names_test.py SECONDS 15)
 homeport_e2e_test(network network_test.py SECONDS 20)
+homeport_e2e_test(nodes_zones nodes_test.py SECONDS 30 ARGS zones)
+homeport_e2e_test(nodes_commands nodes_test.py SECONDS 30 ARGS commands foreign_directories)
 homeport_e2e_test(outage_peers outage_test.py SECONDS 35
   ARGS no_quorum lost_lease dead_replica dead_coordinator restart)
 homeport_e2e_test(queue_alone queue_alone_test.py SECONDS 5)
@@ -51,6 +53,11 @@ homeport_e2e_test(left_behind left_behind_test.py SLOW SECONDS 25)
 homeport_e2e_test(life life_test.py SLOW ALONE SECONDS 25 TIMEOUT 600)
 homeport_e2e_test(names_conflict names_conflict_test.py SLOW SECONDS 20 TIMEOUT 600)
 homeport_e2e_test(names_failover names_failover_test.py SLOW SECONDS 100 TIMEOUT 600)
+homeport_e2e_test(nodes_hosts nodes_test.py SLOW SECONDS 40 ARGS rebuild separate_hosts long_poll)
+foreach(story convert etcd failover lease moves replicas)
+  homeport_e2e_test(nodes_${story} nodes_regions_test.py SLOW ALONE SECONDS 35 TIMEOUT 600
+    ARGS ${story})
+endforeach()
 homeport_e2e_test(old_copy old_copy_test.py SLOW SECONDS 35 TIMEOUT 600)
 homeport_e2e_test(outage_local outage_test.py SLOW SECONDS 40
   ARGS full_store failing_store stuck_loop standalone_gateway)
@@ -72,7 +79,8 @@ homeport_script_test(scenarios.runner ../scenarios/runner_test.py)
 if(NOT HOMEPORT_SANITIZE)  # Their seconds are real ones.
   foreach(scenario replica_killed last_copy asymmetric_cut flapping_link narrow_wan writer_stopped
           disk_replaced daemon_killed users_move clock_set_back region_fails_over region_cut_off
-          zombie)
+          zombie node_killed zone_silent zone_lost_in_isolation node_maintenance node_disk_lost
+          nodes_conversion)
     homeport_scenario_test(${scenario} ${scenario})
   endforeach()
   homeport_scenario_test(last_copy_without_copies last_copy --off copies)

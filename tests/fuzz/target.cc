@@ -6,7 +6,7 @@ const std::vector<FuzzTarget>& AllTargets() {
   static const std::vector<FuzzTarget> all = [] {
     std::vector<FuzzTarget> targets;
     for (const auto& table : {QueueTargets(), LogTargets(), ClientTargets(), ApiTargets(),
-                              MessagingTargets(), CoordinationTargets()}) {
+                              MessagingTargets(), CoordinationTargets(), NodeTargets()}) {
       targets.insert(targets.end(), table.begin(), table.end());
     }
     return targets;

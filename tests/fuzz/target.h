@@ -27,5 +27,6 @@ std::vector<FuzzTarget> ClientTargets();        // client_targets.cc
 std::vector<FuzzTarget> ApiTargets();           // api_targets.cc
 std::vector<FuzzTarget> MessagingTargets();     // messaging_targets.cc
 std::vector<FuzzTarget> CoordinationTargets();  // coordination_targets.cc
+std::vector<FuzzTarget> NodeTargets();          // node_targets.cc
 
 }  // namespace homeport::fuzz

@@ -149,6 +149,7 @@ class AdmitterTest : public testing::Test {
   void StartKeeper() {
     AdmitterOptions options;
     options.lives = store_;
+    options.shares_store = shares_store_;
     admitter_ = std::make_unique<Admitter>(options);
     waiting_.clear();
     Step(AdmitterGroups{groups_});
@@ -226,6 +227,7 @@ class AdmitterTest : public testing::Test {
   FakeReplica replicas_[3];
   std::vector<DiskLife> store_;
   bool store_works_ = true;
+  bool shares_store_ = false;
   int stored_ = 0;
   std::unique_ptr<Admitter> admitter_;
   std::deque<std::pair<ReplicaSlot, LifeAnswer>> waiting_;
@@ -308,6 +310,22 @@ TEST_F(AdmitterTest, AnAmnesiacWaitsUntilBothOthersTakePart) {
   replicas_[1].Restart();
   Pass(seconds(3));
   EXPECT_TRUE(replicas_[1].admitted);
+  EXPECT_TRUE(replicas_[0].gives_up);
+}
+
+TEST_F(AdmitterTest, AKeeperThatHasBeenReplacedGivesUpNoReplica) {
+  shares_store_ = true;
+  StartKeeper();
+  Pass(seconds(3));
+  // Its successor has admitted the replica's next start, and its own writes now fail.
+  store_works_ = false;
+  replicas_[0].life = kFirst;
+  replicas_[0].Restart();
+  Pass(seconds(10));
+  EXPECT_EQ(StateOf(0), ReplicaLife::kAmnesiac);
+  EXPECT_FALSE(replicas_[0].gives_up);
+  store_works_ = true;
+  Pass(seconds(10));
   EXPECT_TRUE(replicas_[0].gives_up);
 }
 
