@@ -13,6 +13,11 @@ namespace homeport::cli {
 
 using core::Status;
 
+Status ServeCoordinator(core::Context& context, const core::ClusterConfig& config, bool is_new,
+                        const std::atomic<bool>& stop) {
+  return ServeCoordinator(context, config, "", is_new, stop);
+}
+
 Status ServeCoordinator(core::Context& context, const core::ClusterConfig& config,
                         const std::string& region, bool is_new, const std::atomic<bool>& stop) {
   const core::RegionConfig* own = config.FindRegion(region);

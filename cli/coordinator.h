@@ -11,6 +11,9 @@ namespace homeport::cli {
 
 // Until `stop`. `is_new`: makes the store's directory, for a cluster that never had one.
 core::Status ServeCoordinator(core::Context& context, const core::ClusterConfig& config,
+                              bool is_new, const std::atomic<bool>& stop);
+// The same for the regional store of `region`, or for the global store if `region` is empty.
+core::Status ServeCoordinator(core::Context& context, const core::ClusterConfig& config,
                               const std::string& region, bool is_new,
                               const std::atomic<bool>& stop);
 

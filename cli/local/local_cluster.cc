@@ -96,8 +96,11 @@ Result<ClusterConfig> OpenOrMake(const MakeClusterOptions& make, bool* made) {
   ASSIGN_OR_RETURN(ClusterConfig config, core::LoadClusterConfig(file));
   for (size_t i = 0; make.nodes > 0 && !IsUp(make.data) && i < config.regions.size(); ++i) {
     const core::RegionConfig& region = config.regions[i];
-    // A region that was failed over only serves its tail.
-    if (!region.nodes.empty() || core::Exists(config.DirectoryOf(region) + "/OVER")) continue;
+    // A region that was failed over only serves its tail. `region rejoin` has renamed most of them.
+    const bool is_former = !region.directory.empty() &&
+                           region.name.ends_with(fmt::format("-{}", region.incarnation.value()));
+    if (!region.nodes.empty() || is_former || core::Exists(config.DirectoryOf(region) + "/OVER"))
+      continue;
     RETURN_IF_ERROR(GiveNodes(config, region, make.nodes));
     Say(fmt::format("region {} is converted to {} nodes", region.name, make.nodes));
     ASSIGN_OR_RETURN(config, core::LoadClusterConfig(file));

@@ -94,6 +94,19 @@ std::pair<size_t, size_t> PlaceOfRegion(const std::string& text, size_t number) 
   return {begin, end};
 }
 
+// Erases the [[path]] tables that name `endpoint`.
+void ErasePathsTo(const std::string& endpoint, std::string* text) {
+  constexpr std::string_view kPath = "\n[[path]]";
+  for (size_t at = text->find(kPath); at != std::string::npos; at = text->find(kPath, at)) {
+    const size_t size = std::min(text->find("\n[", at + 1), text->size()) - at;
+    if (text->substr(at, size).find('"' + endpoint + '"') != std::string::npos) {
+      text->erase(at, size);
+    } else {
+      at += size;
+    }
+  }
+}
+
 Status WriteConfig(const ClusterConfig& config, const std::string& text) {
   RETURN_IF_ERROR(core::ParseClusterConfig(text, config.file).status());
   std::error_code failed;  // If the file is a symbolic link, it stays one.
@@ -158,7 +171,12 @@ Status WriteNodes(const ClusterConfig& config, const RegionConfig& region,
     tables.erase(at, tables.find("\n[", at + 1) - at);
   }
   tables.insert(first, core::FormatNodes(nodes));
-  return WriteConfig(config, text.replace(begin, end - begin, tables));
+  text.replace(begin, end - begin, tables);
+  for (const core::NodeConfig& node : region.nodes) {
+    const bool stays = std::ranges::count(nodes, node.gateway, &core::NodeConfig::gateway) > 0;
+    if (!stays && node.gateway != region.gateway) ErasePathsTo(node.gateway, &text);
+  }
+  return WriteConfig(config, text);
 }
 
 Status GiveNodes(const ClusterConfig& config, const RegionConfig& region, size_t count) {

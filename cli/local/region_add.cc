@@ -165,7 +165,10 @@ int Add(const Globals& globals, const Options& options) {
   journal->End(ready.ok() ? core::JournalState::kDone : core::JournalState::kFailed, {},
                ready.ok() ? std::vector<std::string>() : std::vector{ready.message()});
   if (!ready.ok()) {
-    return PrintError(kVerb, ready, "it goes on by itself; the same command looks on");
+    return PrintError(kVerb, ready,
+                      region->nodes.empty()
+                          ? "it goes on by itself; the same command looks on"
+                          : "it continues by itself; `homeport node list` shows its progress");
   }
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begun;
   PrintAdded(globals, *region, from, took.count(), journal->number());
@@ -197,8 +200,10 @@ int Make(const Globals& globals, const Options& options) {
   } else {
     PrintLine(dir);
   }
-  Say(fmt::format("made; `homeportd --config {} --region {}` begins with what {} has", config->file,
-                  region.name, options.from));
+  const std::string role =
+      region.nodes.empty() ? "" : fmt::format(" --role node --node {}", region.nodes[0].number);
+  Say(fmt::format("made; `homeportd --config {} --region {}{}` begins with what {} has",
+                  config->file, region.name, role, options.from));
   return kExitOk;
 }
 

@@ -91,7 +91,11 @@ std::set<std::string> KilledRegions(const std::string& data) {
 
 Status SetKilled(const std::string& data, const std::string& region, bool killed) {
   std::set<std::string> regions = KilledRegions(data);
-  if (!(killed ? regions.insert(region).second : regions.erase(region) > 0)) return {};
+  // Starting a region also starts its zones, which are listed as REGION/ZONE.
+  const auto is_within = [&](const std::string& one) {
+    return one == region || one.starts_with(region + '/');
+  };
+  if (!(killed ? regions.insert(region).second : std::erase_if(regions, is_within) > 0)) return {};
   std::string text;
   for (const std::string& one : regions) text += one + '\n';
   return core::WriteFileAtomically(KilledFile(data), text);

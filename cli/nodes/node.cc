@@ -12,6 +12,7 @@
 #include "cli/local/region_ready.h"
 #include "cli/local/up_state.h"
 #include "cli/nodes/region_admin.h"
+#include "daemon/coordination/region_coordination.h"
 
 namespace homeport::cli {
 namespace {
@@ -71,6 +72,9 @@ int ListNodes(const Globals& globals, const NodeOptions& options) {
     if (region.nodes.empty() || (!options.target.empty() && region.name != options.target))
       continue;
     auto answer = connection->client->ReportOf(region.name);
+    if (!answer.ok()) {
+      Say(fmt::format("no node of {} responds: {}", region.name, answer.status().message()));
+    }
     const auto report = answer.ok() ? std::optional(std::move(answer).value()) : std::nullopt;
     AddNodeRows(region, report, &table);
     for (Json& node : NodesAsJson(region, report)) {
@@ -88,6 +92,14 @@ int ListNodes(const Globals& globals, const NodeOptions& options) {
   return kExitOk;
 }
 
+// Returns whether the record has `node` as removed, although the configuration still lists it.
+Result<bool> IsHalfRemoved(const RegionAdmin& admin, const core::NodeConfig* node) {
+  if (node == nullptr) return false;
+  ASSIGN_OR_RETURN(const std::optional<RegionRecord> record, admin.store().Read());
+  const replicator::NodeEntry* entry = record ? record->Find(NodeNumber(node->number)) : nullptr;
+  return entry != nullptr && entry->is_removed;
+}
+
 // Under `homeport up`, returns a new node in `zone` with free ports.
 Result<core::NodeConfig> PlanLocalNode(const RegionAdmin& admin, const std::string& zone,
                                        uint16_t base_port) {
@@ -96,6 +108,11 @@ Result<core::NodeConfig> PlanLocalNode(const RegionAdmin& admin, const std::stri
         "{} has no [[region.node]] with the number or zone {} in region {}. Add that table to the "
         "file here and on the node's host, and run this command again",
         admin.config().file, Printable(zone), admin.region().name));
+  }
+  if (zone.find_first_not_of("0123456789") == std::string::npos) {
+    return Status::BadRequest(
+        fmt::format("region {0} has no node {1}. Name the new node's zone, as in {0}/d",
+                    admin.region().name, zone));
   }
   ASSIGN_OR_RETURN(const std::optional<RegionRecord> record, admin.store().Read());
   // A number that a removed node had is used last, because its directory may still be there.
@@ -127,6 +144,12 @@ Result<RegionReport> AddOneNode(const RegionAdmin& admin, const NodeOptions& opt
                     known->number, known->zone));
   }
   const core::NodeConfig* configured = FindNamed(admin.region().nodes, name);
+  ASSIGN_OR_RETURN(const bool is_half_removed, IsHalfRemoved(admin, configured));
+  if (is_half_removed && IsUp(admin.config().data)) {
+    return Status::Refused(fmt::format(
+        "the removal of node {0} has not ended. Run `homeport node remove {1}/{0}` first",
+        configured->number, admin.region().name));
+  }
   ASSIGN_OR_RETURN(
       const core::NodeConfig node,
       configured != nullptr ? *configured : PlanLocalNode(admin, name, options.base_port));
@@ -160,12 +183,21 @@ Result<RegionReport> AddOneNode(const RegionAdmin& admin, const NodeOptions& opt
 
 Result<RegionReport> RemoveOneNode(const RegionAdmin& admin, const NodeOptions& options) {
   ASSIGN_OR_RETURN(const RegionReport before, admin.Report());
-  ASSIGN_OR_RETURN(const NodeReport node, NamedNode(before, options.Split().part));
+  const core::NodeConfig* configured = FindNamed(admin.region().nodes, options.Split().part);
+  ASSIGN_OR_RETURN(const bool is_resumed, IsHalfRemoved(admin, configured));
+  NodeReport node;
+  if (is_resumed) {
+    node.number = configured->number;
+    node.gateway = configured->gateway;
+  } else {
+    ASSIGN_OR_RETURN(node, NamedNode(before, options.Split().part));
+  }
   std::vector<NodeNumber> caught_up;
   for (const NodeReport& other : before.nodes) {
     if (other.is_caught_up) caught_up.emplace_back(other.number);
   }
-  const auto remove = [&](RegionRecord record) {
+  const auto remove = [&](RegionRecord record) -> Result<RegionRecord> {
+    if (is_resumed) return record;
     return replicator::WithoutNode(std::move(record), NodeNumber(node.number), caught_up);
   };
   ASSIGN_OR_RETURN(RegionReport after,
@@ -199,6 +231,9 @@ Result<RegionReport> SetDrained(const RegionAdmin& admin, const NodeOptions& opt
 }
 
 Result<RegionReport> Rebalance(const RegionAdmin& admin, const NodeOptions& options) {
+  if (!options.Split().part.empty()) {
+    return Status::BadRequest(fmt::format("name only the region, as in {}", admin.region().name));
+  }
   const auto move_now = [](RegionRecord record) -> Result<RegionRecord> {
     ++record.placement_changes;
     return record;
@@ -223,6 +258,13 @@ Status ConvertRegion(const Globals& globals, const NodeOptions& options) {
   RETURN_IF_ERROR(CheckAuthority(*connection.client));
   if (const core::RegionConfig& region = *config.FindRegion(options.target); region.nodes.empty()) {
     RETURN_IF_ERROR(CheckSource(*connection.client, region.name));
+    core::Context context;
+    ASSIGN_OR_RETURN(const auto failovers, router::ReadFailovers(context, config));
+    if (failovers.attempt) {
+      return Status::Refused(
+          "a failover is in progress, and a region cannot be converted while it takes part in one. "
+          "Wait until `homeport status` shows none");
+    }
     RETURN_IF_ERROR(GiveNodes(config, region, options.count));
   }
   ASSIGN_OR_RETURN(const auto admin, RegionAdmin::Open(globals, options.target));
@@ -241,6 +283,11 @@ using NodeChange = std::function<Result<RegionReport>(const RegionAdmin&, const 
 
 int ChangeNodes(const Globals& globals, const NodeOptions& options, const std::string& verb,
                 const NodeChange& change) {
+  if (!options.node.empty() && options.node != options.Split().part) {
+    return PrintError(
+        verb, Status::BadRequest(fmt::format("{} and {} name two nodes; give only one",
+                                             Printable(options.target), Printable(options.node))));
+  }
   const auto config = LoadCluster(globals);
   if (!config.ok()) return PrintError(verb, config.status());
   const auto turn = AwaitTurn(config->data);

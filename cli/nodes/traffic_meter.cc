@@ -104,6 +104,13 @@ ServiceSample TrafficMeter::ReadNodes() {
   return sum;
 }
 
+std::string TrafficMeter::UnreadNode() const {
+  for (const auto& [address, totals] : totals_) {
+    if (!totals) return address;
+  }
+  return "";
+}
+
 TrafficSample TrafficMeter::Measure(core::Duration duration) {
   TrafficSample sample;
   for (const core::Instant end = core::SteadyNow() + duration; core::SteadyNow() < end;) {

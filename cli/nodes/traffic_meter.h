@@ -51,6 +51,8 @@ class TrafficMeter {
                                                     const core::RegionConfig& region);
   // Probes for `duration`, and returns what has happened since the last call, or since Open.
   TrafficSample Measure(core::Duration duration);
+  // Returns the HTTP address of a node whose metrics could never be read, or an empty string.
+  std::string UnreadNode() const;
 
  private:
   TrafficMeter() = default;

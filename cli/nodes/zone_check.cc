@@ -23,7 +23,13 @@ ZoneFinding JudgeQueue(const core::RegionConfig& region, const std::string& zone
     left[region.replicas[i].group] +=
         replica.up && !replica.is_full && region.replicas[i].zone != zone;
   }
-  for (const auto& [group, count] : left) {
+  // If nodes and replicas name their zones differently, any replica may be in this one.
+  const bool are_names_shared = std::ranges::any_of(region.replicas, [&](const auto& replica) {
+    return replica.zone == zone ||
+           std::ranges::count(region.nodes, replica.zone, &core::NodeConfig::zone) > 0;
+  });
+  for (auto& [group, count] : left) {
+    if (!are_names_shared && count > 0) --count;
     if (count >= kQuorum) continue;
     return {"queue", false,
             fmt::format("replica group {} would have {} of the 2 replicas that a quorum needs",

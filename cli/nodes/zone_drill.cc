@@ -42,6 +42,10 @@ class Drill {
     if (phases[0].failure.empty() && baseline.probes.errors > 0) {
       phases[0].failure = "probes failed before any zone was blocked";
     }
+    if (const std::string unread = meter_.UnreadNode(); !unread.empty()) {
+      phases[0].failure = fmt::format(
+          "live traffic cannot be measured: http://{}/metrics does not respond", unread);
+    }
     for (const NodeReport& node : nodes) {
       if (!phases.back().failure.empty()) break;
       phases.push_back(TryZone(node.zone, baseline));

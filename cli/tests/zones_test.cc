@@ -6,6 +6,7 @@
 
 #include "cli/local/make_cluster.h"
 #include "cli/local/make_region.h"
+#include "cli/local/up_state.h"
 #include "cli/nodes/traffic_meter.h"
 #include "cli/nodes/zone_check.h"
 #include "core/io/files.h"
@@ -50,6 +51,13 @@ TEST_F(ZoneCheckTest, WhatIsDownInsideTheZoneDoesNotMatter) {
   replicas_[0].up = report_.nodes[0].is_up = report_.nodes[0].is_caught_up = false;
   report_.blocked_zone = "a";
   EXPECT_EQ(Failed(), "");
+}
+
+TEST_F(ZoneCheckTest, IfReplicasUseOtherZoneNamesOneOfThemCountsAsLost) {
+  for (core::ReplicaConfig& replica : region_.replicas) replica.zone = "az-" + replica.zone;
+  EXPECT_EQ(Failed(), "");
+  replicas_[1].up = false;
+  EXPECT_EQ(Failed(), "queue");
 }
 
 TEST_F(ZoneCheckTest, NamesEachReason) {
@@ -118,6 +126,25 @@ TEST_F(NodesConfigTest, NodesAreReplacedInOneRegionAndCommentsStay) {
   EXPECT_EQ(read.regions[0].replicas.size(), 3U);
   EXPECT_EQ(read.regions[1].nodes[1].zone, "b");
   EXPECT_TRUE(core::ReadFile(config_.file)->starts_with("# Ours.\n"));
+}
+
+TEST_F(NodesConfigTest, ThePathsToARemovedNodeGoWithIt) {
+  std::vector<core::NodeConfig> nodes = config_.regions[0].nodes;
+  config_.paths = {{"hk", nodes[2].gateway, "tcp://127.0.0.1:1"},
+                   {"hk", nodes[1].gateway, "tcp://127.0.0.1:2"}};
+  ASSERT_TRUE(core::WriteFileAtomically(config_.file, core::FormatClusterConfig(config_)).ok());
+  nodes.pop_back();
+  ASSERT_TRUE(WriteNodes(config_, config_.regions[0], nodes).ok());
+  const ClusterConfig read = *core::LoadClusterConfig(config_.file);
+  ASSERT_EQ(read.paths.size(), 1U);
+  EXPECT_EQ(read.paths[0].to, nodes[1].gateway);
+}
+
+TEST_F(NodesConfigTest, StartingARegionStartsItsKilledZones) {
+  for (const char* target : {"sh/a", "hk/a"})
+    ASSERT_TRUE(SetKilled(config_.data, target, true).ok());
+  ASSERT_TRUE(SetKilled(config_.data, "sh", false).ok());
+  EXPECT_EQ(KilledRegions(config_.data), std::set<std::string>{"hk/a"});
 }
 
 TEST_F(NodesConfigTest, RefusesASharedZoneAndAMissingStore) {

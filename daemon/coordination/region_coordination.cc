@@ -120,6 +120,18 @@ core::Result<IdRange> JoinCoordinationAsNode(core::Context& context,
   return FirstIds(store, config, region, kCoordinationWait);
 }
 
+core::Result<core::TakeoverState> ReadFailovers(core::Context& context,
+                                                const core::ClusterConfig& config) {
+  if (config.coordination.kind == core::CoordinationKind::kNone) return core::TakeoverState();
+  ASSIGN_OR_RETURN(auto client, coordination::OpenCoordination(context, config));
+  coordination::BlockingStore store(std::move(client));
+  const coordination::Get get{std::string(coordination::kTakeoversKey)};
+  ASSIGN_OR_RETURN(const auto found, store.AskFor<coordination::Rows>(get, kCoordinationWait));
+  if (found.rows.empty()) return core::TakeoverState();
+  ASSIGN_OR_RETURN(auto record, coordination::DecodeTakeoverRecord(found.rows[0].value));
+  return std::move(record.state);
+}
+
 core::Result<EpochBlock> ReserveEpochBlock(core::Context& context,
                                            const core::ClusterConfig& config,
                                            const core::RegionConfig& region, uint64_t above,

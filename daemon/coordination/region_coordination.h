@@ -8,6 +8,7 @@
 
 #include "core/config/config.h"
 #include "core/messaging/evaluate/evaluator.h"
+#include "core/messaging/failover/takeover_attempt.h"
 #include "core/net/socket.h"
 #include "core/status.h"
 #include "core/time.h"
@@ -32,6 +33,11 @@ core::Result<core::IdRange> JoinCoordination(core::Context& context,
 core::Result<core::IdRange> JoinCoordinationAsNode(core::Context& context,
                                                    const core::ClusterConfig& config,
                                                    const core::RegionConfig& region);
+
+// Returns the failovers that the store knows of, and the one in progress. A cluster without a store
+// has none.
+core::Result<core::TakeoverState> ReadFailovers(core::Context& context,
+                                                const core::ClusterConfig& config);
 
 struct EpochBlock {
   uint64_t first = 0;

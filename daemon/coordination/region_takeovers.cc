@@ -121,11 +121,8 @@ std::optional<core::TakeoverState> RegionTakeovers::Turn(Instant now, const core
   std::optional<core::TakeoverState> news;
   if (mirror.complete()) {
     if (!mirror.TakeChanges().empty() || !known_) news = Look();
-    if (failover && (may_begin || rescue_ != nullptr)) {
-      LookForTheDead(now, rows, missing);
-    } else if (failover) {
-      look_at_ = now + kLookEvery;
-    }
+    // A follower watches the leases too: only a region that was seen with one is failed over.
+    if (failover) LookForTheDead(now, rows, missing, may_begin);
   }
   if (watching == 0) {
     if (auto request = mirror.Next(now))
@@ -141,7 +138,7 @@ std::optional<core::TakeoverState> RegionTakeovers::Turn(Instant now, const core
 
 // One that cannot be begun is looked for again after as long as the first time.
 void RegionTakeovers::LookForTheDead(Instant now, const core::StoreView& rows,
-                                     const Missing& missing) {
+                                     const Missing& missing, bool may_begin) {
   auto& [client, mirror, clerk, watching, asking, failover, begin, beginning] = *linked_;
   std::optional<core::Incarnation> dead;
   if (now >= look_at_) {
@@ -154,7 +151,7 @@ void RegionTakeovers::LookForTheDead(Instant now, const core::StoreView& rows,
     if (!failover->NextDeadline()) has_refused_ = false;
   }
   if (rescue_ != nullptr && rescue_->is_over()) rescue_.reset();
-  if (dead && rescue_ == nullptr) {
+  if (dead && may_begin && rescue_ == nullptr) {
     rescue_ = std::make_unique<StreamRescue>(context_, config_, *dead);
     lacked_ = UINT64_MAX;
     look_at_ = now + kLookAtRescueEvery;

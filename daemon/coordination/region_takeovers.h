@@ -84,7 +84,8 @@ class RegionTakeovers {
         self_(self),
         configured_(IncarnationsOf(config)),
         max_missing_(config.coordination.failover_max_missing) {}
-  void LookForTheDead(core::Instant now, const core::StoreView& rows, const Missing& missing);
+  void LookForTheDead(core::Instant now, const core::StoreView& rows, const Missing& missing,
+                      bool may_begin);
   // Returns how many entries of the failed region this one lacks, once pulling more is no use.
   std::optional<uint64_t> MissingAfterRescue(core::Instant now, const core::StoreView& rows,
                                              const Missing& missing);

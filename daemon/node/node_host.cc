@@ -147,6 +147,8 @@ class NodeHost final : public HostLoop {
   void AddNodes(HelloAnswer* hello) const override;
   void AddNodes(RegionReport* report) const override;
 
+  void NoticeStandstill();
+  bool IsCaughtUp() const;
   void Dispatch(Instant now);
   void Respond(NodeMessage response);
   void TakeOwnResponse(const DispatcherOutput::Response& response);
@@ -175,7 +177,7 @@ class NodeHost final : public HostLoop {
   RegionRecord followed_;  // As of the last FollowRecord.
   bool is_record_saved_ = false;
   bool has_caught_up_ = false;
-  std::optional<Instant> turned_at_;
+  std::optional<Instant> awake_at_;
   std::optional<Instant> leaves_by_;
   bool has_handed_over_ = false;
   // The neighbours' reports are compared only after a round that began when they had all come.
@@ -223,9 +225,15 @@ void NodeHost::StepNode(Instant now, replicator::NodeEvent event) {
 
 // ---- The loop.
 
+// A pause can begin anywhere in an iteration, so this reads the clock itself.
+void NodeHost::NoticeStandstill() {
+  const Instant now = core::SteadyNow();
+  if (awake_at_ && now - *awake_at_ > kStoodStillAfter) dispatcher_.StoodStill(now, &dispatched_);
+  awake_at_ = now;
+}
+
 void NodeHost::BeginTurn(Instant now) {
-  if (turned_at_ && now - *turned_at_ > kStoodStillAfter) dispatcher_.StoodStill(now, &dispatched_);
-  turned_at_ = now;
+  NoticeStandstill();
   fence_->Turn(node_.PrimaryOf(ShardId(0)).node != NodeNumber());
   if (auto news = registrar_.Take()) {
     if (news->record) StepNode(now, std::move(*news->record));
@@ -240,6 +248,7 @@ void NodeHost::Receive(Instant now, const core::PeerId& from, core::Frames* fram
   std::optional<NodeMessage> message =
       frames->size() == 2 ? headers_.Decode(frames->front().view()) : std::nullopt;
   if (!message) {
+    NoticeStandstill();
     // A request is one frame. Anything else is as malformed as no bytes at all.
     const std::optional<ClientPeer> peer = ClientPeerOf(from);
     const bool is_sound = peer && frames->size() == 1;
@@ -257,6 +266,7 @@ void NodeHost::Receive(Instant now, const core::PeerId& from, core::Frames* fram
 }
 
 void NodeHost::Route(Instant now) {
+  NoticeStandstill();
   for (const NodeNumber node : links_.TakeLost()) StepNode(now, replicator::PeerLost{node});
   if (node_.record().version != followed_.version) FollowRecord();
   for (ShardId shard(0); shard.value() < config_.shards; ++shard) {
@@ -349,9 +359,7 @@ core::Health NodeHost::Look(Instant now, const replicator::RegionStatus&, core::
   } else if (!why.empty()) {
     StepNode(now, replicator::Leave{});
   }
-  for (const replicator::NodeStatus& node : node_.Nodes()) {
-    has_caught_up_ |= node.entry.number == number_ && node.is_caught_up;
-  }
+  has_caught_up_ = has_caught_up_ || IsCaughtUp();
   if (!ready.ok) return ready;
   if (leaves_by_) return {false, "stopping"};
   if (entry != nullptr && !followed_.IsInService(*entry)) {
@@ -359,6 +367,12 @@ core::Health NodeHost::Look(Instant now, const replicator::RegionStatus&, core::
                                entry->is_drained ? "the node is drained" : "its zone is blocked")};
   }
   return has_caught_up_ ? ready : core::Health{false, "it is catching up with the primaries"};
+}
+
+bool NodeHost::IsCaughtUp() const {
+  return std::ranges::any_of(node_.Nodes(), [&](const replicator::NodeStatus& node) {
+    return node.entry.number == number_ && node.is_caught_up;
+  });
 }
 
 bool NodeHost::MayEnd(Instant now) {
@@ -389,7 +403,8 @@ bool NodeHost::MayLend(std::string_view request) {
   const Result<SnapshotAsk> ask = DecodeSnapshotAsk(request);
   if (!ask.ok() || !std::holds_alternative<MakeSnapshot>(ask->what)) return true;
   if (node_.NeedsLocalLog() || !node_.WhyRebuild().empty()) return false;
-  if (!ask->is_for_node) return true;
+  // Other regions trim by the leader's reports, so a new region could not continue from older rows.
+  if (!ask->is_for_node) return IsCaughtUp();
   // After a restart, too, this node must tell the primaries that the new copy holds trimming.
   if (node_.record().version != followed_.version || !is_record_saved_) FollowRecord();
   return is_record_saved_ && std::ranges::count(followed_.nodes, replicator::CopyId(ask->snapshot),

@@ -37,6 +37,7 @@ namespace {
 
 constexpr core::Duration kStoreTimeout = 2s;
 constexpr core::Duration kTryAgainAfter = 100ms;
+constexpr core::Duration kAskIfFailedOverEvery = 5s;
 // The node that serves a tail writes the record this often. Another takes over if it stops.
 constexpr core::Duration kTailTouchEvery = 2s;
 constexpr core::Duration kTailHostSilence = 15s;
@@ -154,13 +155,19 @@ class NodeProcess {
     if (stored.ok() && saved && (*stored ? (*stored)->version : 0) < saved->version) {
       return Status::Corrupt(fmt::format(
           "the regional store of {} is empty or older than this node's last record, so it could "
-          "give "
-          "an epoch twice. Restore its members as they last were, or fail the region over",
+          "give an epoch twice. Restore its members as they last were, or fail the region over",
           region_.name));
     }
     if (stored.ok() && *stored) return std::move(**stored);
     if (saved) return std::move(*saved);
     if (!stored.ok()) return stored.status();
+    // A region that was failed over before it got nodes is never converted, so no record will come.
+    if (SteadyNow() >= ask_if_failed_over_at_) {
+      const auto failovers = ReadFailovers(context_, config_);
+      if (failovers.ok() && failovers->committed.IsDead(region_.incarnation))
+        return Status::Fenced(fmt::format("region {} has been failed over", region_.name));
+      ask_if_failed_over_at_ = SteadyNow() + kAskIfFailedOverEvery;
+    }
     return Status::Unavailable(
         fmt::format("it waits for node {}, which has the region's directory, to start",
                     region_.nodes.front().number));
@@ -189,13 +196,18 @@ class NodeProcess {
     }));
     ASSIGN_OR_RETURN(const auto keeper,
                      KeeperStore::TakeOver(std::move(store_), GrantOf(granted).epoch, nullptr, {}));
-    auto keep_on = [&keeper, touch_at = SteadyNow()]() mutable {
-      if (SteadyNow() < touch_at) return Status();
-      touch_at = SteadyNow() + kTailTouchEvery;
-      const Status touched = keeper->Touch();
-      return touched.code() == Code::kFenced
-                 ? Status::Unavailable("another node serves the tail now")
-                 : Status();
+    // One step of serving a tail can scan the whole row store, so another thread writes the record.
+    std::atomic<bool> is_replaced = false;
+    const std::jthread toucher([&](const std::stop_token& ended) {
+      for (core::Instant touch_at; !ended.stop_requested() && !is_replaced;) {
+        std::this_thread::sleep_for(kTryAgainAfter);
+        if (SteadyNow() < touch_at) continue;
+        touch_at = SteadyNow() + kTailTouchEvery;
+        is_replaced = keeper->Touch().code() == Code::kFenced;
+      }
+    });
+    const auto keep_on = [&] {
+      return is_replaced ? Status::Unavailable("another node serves the tail now") : Status();
     };
     return ServeTail(context_, config_, region_,
                      {directory_->path(), keeper.get(), keeper, keep_on}, why, stop_);
@@ -231,9 +243,17 @@ class NodeProcess {
   std::unique_ptr<NodeDirectory> directory_;
   std::unique_ptr<RecordStore> store_;
   bool must_rebuild_ = false;
+  core::Instant ask_if_failed_over_at_;
   uint64_t seen_version_ = 0;
   core::Instant changed_at_;
 };
+
+// A node that has taken over the region's address also listens where the region's daemon did.
+std::string ListenAt(const std::string& address, const std::string& listen,
+                     const std::string& region_address, const std::string& region_listen) {
+  if (!listen.empty()) return listen;
+  return address == region_address && !region_listen.empty() ? region_listen : address;
+}
 
 }  // namespace
 
@@ -242,9 +262,9 @@ Status ServeNode(core::Context& context, core::ClusterConfig config, const std::
   core::RegionConfig& own = *std::ranges::find(config.regions, region, &core::RegionConfig::name);
   const core::NodeConfig& self = *own.FindNode(node);
   // Whatever listens for the region in this process listens at this node's addresses.
-  own.gateway_listen = self.gateway_listen.empty() ? self.gateway : self.gateway_listen;
-  own.http_listen = self.http_listen.empty() ? self.http : self.http_listen;
-  own.api_listen = self.api_listen.empty() ? self.api : self.api_listen;
+  own.gateway_listen = ListenAt(self.gateway, self.gateway_listen, own.gateway, own.gateway_listen);
+  own.http_listen = ListenAt(self.http, self.http_listen, own.http, own.http_listen);
+  own.api_listen = ListenAt(self.api, self.api_listen, own.api, own.api_listen);
   if (own.api_listen.empty() && !own.api.empty()) {
     if (own.api_url.empty()) own.api_url = "http://" + own.api;
     own.api.clear();

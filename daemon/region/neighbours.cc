@@ -41,7 +41,7 @@ core::Status Neighbours::Connect(core::Context& context) {
     RegionLinkOptions link = LinkBetween(config_, region_, *config_.FindRegion(region));
     link.when_down = core::WhenDown::kDrop;
     // It asks for all users here: no limit of one.
-    link.identity = NewSealedId(key_, SealedRole::kFront, core::RandomBits());
+    link.new_identity = SealedIdentities(key_, SealedRole::kFront);
     link.watch = [this](core::DealerSocket& socket, core::Reconnects& reconnects) {
       if (poller_ != nullptr) WatchWith(poller_)(socket, reconnects);
     };
@@ -50,9 +50,13 @@ core::Status Neighbours::Connect(core::Context& context) {
   return {};
 }
 
-void Neighbours::AddTo(core::Poller* poller) {
-  poller_ = poller;
+void Neighbours::AddTo(core::Poller* poller) const {
   for (const auto& [region, neighbour] : neighbours_) neighbour.link->AddTo(poller);
+}
+
+void Neighbours::KeepAddingTo(core::Poller* poller) {
+  poller_ = poller;
+  AddTo(poller);
 }
 
 std::vector<Neighbours::News> Neighbours::Turn(core::Instant now) {

@@ -32,11 +32,11 @@ class Neighbours {
     std::vector<QueueGroup> groups;
   };
 
-  // `config` outlives it.
   Neighbours(const core::ClusterConfig& config, core::Incarnation self);
   core::Status Connect(core::Context& context);
-  // Sockets that are opened later are added to the same poller.
-  void AddTo(core::Poller* poller);
+  void AddTo(core::Poller* poller) const;
+  // Like AddTo, and also adds every socket that is opened later. `poller` must outlive its use.
+  void KeepAddingTo(core::Poller* poller);
   // Asks those that it is time to ask. Those whose groups are others than before.
   std::vector<News> Turn(core::Instant now);
   // Of those that have answered for the first time since the last call.
@@ -61,7 +61,7 @@ class Neighbours {
     bool has_reported = false;
   };
   bool Take(core::Instant now, Response& response, Neighbour* neighbour);
-  const core::ClusterConfig& config_;
+  const core::ClusterConfig config_;
   const std::string region_;
   const core::SnapshotKey key_;
   core::Poller* poller_ = nullptr;

@@ -184,7 +184,7 @@ void HostLoop::WaitForAll() {
   for (const auto& fd : {fence_->fd(), takeovers_->fd()}) {
     if (fd) poller_.AddFd(*fd);
   }
-  fetcher_.AddTo(&poller_);
+  fetcher_.KeepAddingTo(&poller_);
   queues_.AddTo(&poller_);
 }
 

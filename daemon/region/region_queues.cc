@@ -66,7 +66,7 @@ Status RegionQueues::Set(Incarnation region, const std::vector<QueueClient::Endp
 }
 
 void RegionQueues::AddTo(core::Poller* poller) {
-  neighbours_.AddTo(poller);
+  neighbours_.KeepAddingTo(poller);
   poller->Add(sockets_.pollable());
 }
 

@@ -54,14 +54,15 @@ RelayFetcher::RelayFetcher(core::Context& context, const core::ClusterConfig* co
       self_(self),
       key_(core::SnapshotKey::FromSecret(config->secret)) {}
 
-void RelayFetcher::Ask(Instant now, const replicator::FetchRelay& wanted) {
+bool RelayFetcher::Ask(Instant now, const replicator::FetchRelay& wanted) {
   const uint64_t number = ++last_number_;
   questions_.emplace(number, Question{wanted, now + kAnswerTimeout});
   const core::RegionConfig* region = config_->FindRegion(wanted.at);
-  if (region == nullptr) return;  // its time will be over
-  if (!links_.contains(wanted.at)) {
+  if (region == nullptr) return false;  // its time will be over
+  const bool is_new = !links_.contains(wanted.at);
+  if (is_new) {
     RegionLinkOptions link = LinkBetween(*config_, config_->FindRegion(self_)->name, *region);
-    link.identity = NewSealedId(key_, SealedRole::kOperator, core::RandomBits());
+    link.new_identity = SealedIdentities(key_, SealedRole::kOperator);
     link.watch = [this](core::DealerSocket& socket, core::Reconnects& reconnects) {
       if (poller_ != nullptr) WatchWith(poller_)(socket, reconnects);
     };
@@ -69,11 +70,12 @@ void RelayFetcher::Ask(Instant now, const replicator::FetchRelay& wanted) {
     if (!connected.ok()) {
       core::LogWarn("relay_not_asked",
                     {{"region", region->name}, {"why", connected.status().message()}});
-      return;
+      return false;
     }
     links_[wanted.at] = std::move(connected).value();
   }
   Send(number, wanted);
+  return is_new;
 }
 
 void RelayFetcher::Send(uint64_t number, const replicator::FetchRelay& wanted) {
@@ -81,9 +83,13 @@ void RelayFetcher::Send(uint64_t number, const replicator::FetchRelay& wanted) {
       core::SharedBytes(EncodeRequest(number, RelayEntriesRequest{wanted.stream, wanted.from})));
 }
 
-void RelayFetcher::AddTo(core::Poller* poller) {
-  poller_ = poller;
+void RelayFetcher::AddTo(core::Poller* poller) const {
   for (const auto& [region, link] : links_) link->AddTo(poller);
+}
+
+void RelayFetcher::KeepAddingTo(core::Poller* poller) {
+  poller_ = poller;
+  AddTo(poller);
 }
 
 std::vector<RelayFetched> RelayFetcher::Take(Instant now) {

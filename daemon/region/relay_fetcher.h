@@ -24,9 +24,11 @@ class RelayFetcher {
   // `context` and `config` outlive it.
   RelayFetcher(core::Context& context, const core::ClusterConfig* config, core::Incarnation self);
 
-  void Ask(core::Instant now, const replicator::FetchRelay& wanted);
-  // Sockets that are opened later are added to the same poller.
-  void AddTo(core::Poller* poller);
+  // True: there is a new socket, so AddTo must be called for a new poller.
+  bool Ask(core::Instant now, const replicator::FetchRelay& wanted);
+  void AddTo(core::Poller* poller) const;
+  // Like AddTo, and also adds every socket that is opened later. `poller` must outlive its use.
+  void KeepAddingTo(core::Poller* poller);
   std::vector<replicator::RelayFetched> Take(core::Instant now);
   std::optional<core::Instant> NextDeadline() const;
 

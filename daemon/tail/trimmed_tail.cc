@@ -93,6 +93,14 @@ core::AppendEntry RestateProgress::Resuming(core::AppendEntry append) {
 }
 
 Status RestateIfTrimmed(core::Context& context, const core::ClusterConfig& config,
+                        const ClosedStream& stream, const core::Takeover& death,
+                        core::Restated part, RestateProgress* progress,
+                        const std::atomic<bool>& stop) {
+  const std::string dir = config.DirectoryOf(*config.FindRegion(stream.id.incarnation()));
+  return RestateIfTrimmed(context, config, dir, stream, death, part, progress, stop);
+}
+
+Status RestateIfTrimmed(core::Context& context, const core::ClusterConfig& config,
                         const std::string& dir, const ClosedStream& stream,
                         const core::Takeover& death, core::Restated part, RestateProgress* progress,
                         const std::atomic<bool>& stop) {

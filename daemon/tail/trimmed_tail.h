@@ -39,7 +39,12 @@ class RestateProgress {
 };
 
 // Does nothing when all beyond the cut is still there, or was restated before. After an error it
-// may be called again. REQUIRES: the caller has the lock of `dir`, which holds the row store.
+// may be called again. REQUIRES: the caller has the lock of the region's directory.
+core::Status RestateIfTrimmed(core::Context& context, const core::ClusterConfig& config,
+                              const ClosedStream& stream, const core::Takeover& death,
+                              core::Restated part, RestateProgress* progress,
+                              const std::atomic<bool>& stop);
+// The same with the row store in `dir`, such as the directory of a node.
 core::Status RestateIfTrimmed(core::Context& context, const core::ClusterConfig& config,
                               const std::string& dir, const ClosedStream& stream,
                               const core::Takeover& death, core::Restated part,

@@ -151,6 +151,33 @@ TEST_F(RegionTakeoversTest, WithoutAStoreThereAreNone) {
   EXPECT_FALSE(takeovers->NextDeadline());
 }
 
+TEST_F(RegionTakeoversTest, ANodeThatLeadsOnlyAfterALeaseHasEndedStillFailsTheRegionOver) {
+  config_.coordination.failover_seconds = 1;
+  for (const char* region : {"sh", "hk", "ca"}) ASSERT_TRUE(Join(region).ok());
+  const auto of_sh = HoldLease(kSh);
+  HoldLease(kHk);
+  const auto hk = Must(RegionTakeovers::Open(context_, config_, *config_.FindRegion("hk")));
+  core::Poller poller;
+  poller.AddFd(*hk->fd());
+  const core::MemoryStore rows;
+  core::Instant now = core::SteadyNow();
+  const core::Instant end = now + kLong;
+  std::optional<core::TakeoverState> known;
+  const auto turn = [&](bool leads) {
+    now += seconds(1);
+    const auto state = hk->Turn(
+        now, rows, [](core::Incarnation) { return uint64_t{0}; }, leads);
+    if (state) known = state;
+    poller.Wait(20'000);
+    return core::SteadyNow() < end;
+  };
+  while (!known) ASSERT_TRUE(turn(false));
+  store_->Ask(coordination::EndLease{of_sh}, kLong);
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(turn(false));
+  EXPECT_FALSE(known->attempt) << "a follower begins nothing";
+  while (!known->attempt) ASSERT_TRUE(turn(true));
+}
+
 TEST_F(RegionTakeoversTest, WithoutAnOperatorNoMoreIsGivenUpThanIsAllowed) {
   config_.coordination.failover_seconds = 1;
   config_.coordination.failover_max_missing = 5;

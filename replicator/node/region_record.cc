@@ -117,6 +117,14 @@ bool HasNodeInService(const RegionRecord& record) {
   });
 }
 
+// A zone without a node could not be named to unblock it.
+void UnblockEmptyZone(RegionRecord* record) {
+  const bool is_zone_left = std::ranges::any_of(record->nodes, [&](const NodeEntry& node) {
+    return !node.is_removed && node.zone == record->blocked_zone;
+  });
+  if (!is_zone_left) record->blocked_zone.clear();
+}
+
 }  // namespace
 
 const NodeEntry* RegionRecord::Find(NodeNumber number) const {
@@ -177,6 +185,7 @@ Result<RegionRecord> WithNode(RegionRecord record, const NodeEntry& node) {
   }
   *entry = {node.number, node.zone,   node.gateway,     node.api,
             node.http,   entry->copy, entry->is_drained};
+  UnblockEmptyZone(&record);
   return record;
 }
 
@@ -215,11 +224,16 @@ Result<RegionRecord> WithoutNode(RegionRecord record, NodeNumber number,
         "wait until `homeport node list` shows it caught up, and try again",
         number.value()));
   }
-  const bool is_zone_left = std::ranges::any_of(record.nodes, [&](const NodeEntry& other) {
-    return !other.is_removed && other.zone == record.blocked_zone;
+  UnblockEmptyZone(&record);
+  const bool has_heir = std::ranges::any_of(record.nodes, [&](const NodeEntry& other) {
+    return other.is_listed() && record.IsInService(other) &&
+           std::ranges::count(caught_up, other.number) > 0;
   });
-  if (!is_zone_left) record.blocked_zone.clear();
-  return record;
+  if (has_heir) return record;
+  return Status::Refused(
+      fmt::format("node {} is the last caught-up one in service. First undo the drain of another "
+                  "node, or unblock its zone",
+                  number.value()));
 }
 
 Result<RegionRecord> WithDrained(RegionRecord record, NodeNumber number, bool is_drained) {

@@ -106,7 +106,7 @@ class SocketLinks : public ClientLinks {
   }
   // `socket`, if given, is connected to the region's endpoint.
   Status Add(const GatewayAddress& region, std::unique_ptr<core::DealerSocket> socket) {
-    RegionLinkOptions options{region, core::WhenDown::kQueue, NewIdentity()};
+    RegionLinkOptions options{region, core::WhenDown::kQueue, [this] { return NewIdentity(); }};
     options.watch = WatchWith(&poller_);
     // Nodes that the caller names may be reachable only at those addresses.
     const auto given = std::ranges::find(given_, region.region, &GatewayAddress::region);

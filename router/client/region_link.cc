@@ -6,6 +6,7 @@
 
 #include "core/config/config.h"
 #include "core/io/clock.h"
+#include "core/io/files.h"
 #include "router/wire/renumber.h"
 
 namespace homeport::router {
@@ -33,6 +34,10 @@ RegionLinkOptions LinkBetween(const core::ClusterConfig& config, const std::stri
   return options;
 }
 
+std::function<core::PeerId()> SealedIdentities(const core::SnapshotKey& key, SealedRole role) {
+  return [key, role] { return NewSealedId(key, role, core::RandomBits()); };
+}
+
 std::function<void(core::DealerSocket&, core::Reconnects&)> WatchWith(core::Poller* poller) {
   return [poller](core::DealerSocket& socket, core::Reconnects& reconnects) {
     poller->Add(socket.pollable());
@@ -54,11 +59,12 @@ core::Result<std::unique_ptr<RegionLink>> RegionLink::Connect(
 
 Status RegionLink::Open(size_t node, std::unique_ptr<core::DealerSocket> socket) {
   Node& opened = nodes_[node];
+  const core::PeerId identity = options_.new_identity ? options_.new_identity() : core::PeerId();
   if (socket == nullptr && !core::IsEndpoint(opened.endpoint)) {
     // The socket gives the reason. It must not be watched, because it would be closed first.
     ASSIGN_OR_RETURN(socket,
                      core::DealerSocket::Connect(context_, opened.endpoint, kResponseBytesMax,
-                                                 options_.when_down, options_.identity));
+                                                 options_.when_down, identity));
   }
   if (socket != nullptr) {
     opened.reconnects = core::Reconnects::Watch(context_, *socket);
@@ -72,7 +78,7 @@ Status RegionLink::Open(size_t node, std::unique_ptr<core::DealerSocket> socket)
     };
     ASSIGN_OR_RETURN(
         socket, core::DealerSocket::Connect(context_, opened.endpoint, kResponseBytesMax, when_down,
-                                            options_.identity, watch));
+                                            identity, watch));
   }
   opened.socket = std::move(socket);
   if (options_.watch) options_.watch(*opened.socket, *opened.reconnects);
@@ -92,9 +98,11 @@ void RegionLink::AddNodes(const std::vector<std::string>& endpoints) {
 bool RegionLink::Send(SharedBytes request) {
   if (!has_nodes_) return nodes_[0].socket->Send({std::move(request)});
   choice_.Sent(core::SteadyNow());
-  if (!choice_.is_connected() || is_rerouting_) return true;
-  // This fails only if the connection has just closed, which the next Turn finds out.
-  nodes_[choice_.current()].socket->Send({std::move(request)});
+  if (!choice_.is_connected() || is_rerouting_ || is_held_) return true;
+  if (nodes_[choice_.current()].socket->Send({std::move(request)})) return true;
+  // ZeroMQ reports a handshake a moment before the socket takes messages, so one more try usually
+  // succeeds. If the queue is full instead, more tries would only add copies to it.
+  (std::exchange(was_refused_, true) ? is_held_ : is_rerouting_) = true;
   return true;
 }
 
@@ -125,18 +133,25 @@ void RegionLink::TakePong(Instant now, size_t node, std::string_view bytes) {
   if (!response.ok()) return;
   const auto* hello = std::get_if<HelloAnswer>(&response->body);
   if (hello == nullptr) {  // A rate limit has refused the ping, so the node is alive.
-    if (node == choice_.current()) choice_.Heard(now);
-    return;
+    if (node != choice_.current()) return;
+    choice_.Heard(now);
+    return Release();
   }
   // An address can pass to a new incarnation of the region.
   const core::Incarnation expected = options_.address.incarnation;
   if (node != 0 && expected != core::Incarnation() && hello->incarnation != expected) return;
   choice_.Pong(now, node, hello->avoid);
   is_rerouting_ |= choice_.TakeRerouted();
+  if (node == choice_.current()) Release();
   for (const GatewayAddress& region : hello->regions) {
     if (!options_.reach || region.incarnation != hello->incarnation) continue;
     for (const std::string& endpoint : region.nodes) AddNodes({options_.reach(endpoint)});
   }
+}
+
+void RegionLink::Release() {
+  was_refused_ = false;
+  is_rerouting_ |= std::exchange(is_held_, false);
 }
 
 void RegionLink::LookAtConnections(Instant now) {
@@ -147,6 +162,7 @@ void RegionLink::LookAtConnections(Instant now) {
     const bool is_lost = reconnects->TakeLost();
     if (is_new || is_lost) choice_.SetConnected(now, node, reconnects->is_up());
     if (node != choice_.current()) continue;
+    if (is_new) Release();
     change_.is_lost |= is_lost;
     change_.is_reconnected |= is_new && !has_nodes_;
   }

@@ -20,6 +20,7 @@
 #include "core/status.h"
 #include "core/time.h"
 #include "router/client/node_choice.h"
+#include "router/wire/sealed_identity.h"
 #include "router/wire/wire.h"
 
 namespace homeport::router {
@@ -28,7 +29,9 @@ struct RegionLinkOptions {
   GatewayAddress address;  // Its `endpoint` is preferred to its `nodes`.
   // What a link without nodes does with requests while it has no connection.
   core::WhenDown when_down = core::WhenDown::kQueue;
-  core::PeerId identity = {};
+  // Returns a new identity for each socket. Two sockets may reach the same node, for example through
+  // a load balancer, and would close each other's connection if they shared one. Null: none.
+  std::function<core::PeerId()> new_identity = nullptr;
   // Returns where to connect to reach a node that the link has learned of. Null: it learns none.
   std::function<std::string(const std::string&)> reach = nullptr;
   // Called for each new socket, so that the owner can wait for both arguments. They live as long as
@@ -40,6 +43,8 @@ struct RegionLinkOptions {
 // outlive the link.
 RegionLinkOptions LinkBetween(const core::ClusterConfig& config, const std::string& from,
                               const core::RegionConfig& to);
+// Returns a `new_identity` function that seals identities for `role` with the cluster's key.
+std::function<core::PeerId()> SealedIdentities(const core::SnapshotKey& key, SealedRole role);
 // Returns a `watch` function that adds the sockets to `poller`.
 std::function<void(core::DealerSocket&, core::Reconnects&)> WatchWith(core::Poller* poller);
 
@@ -85,6 +90,7 @@ class RegionLink {
   RegionLink(core::Context& context, RegionLinkOptions options)
       : context_(context), options_(std::move(options)) {}
   core::Status Open(size_t node, std::unique_ptr<core::DealerSocket> socket = nullptr);
+  void Release();
   void LookAtConnections(core::Instant now);
   void TakePong(core::Instant now, size_t node, std::string_view bytes);
 
@@ -93,8 +99,12 @@ class RegionLink {
   std::vector<Node> nodes_;
   NodeChoice choice_;
   bool has_nodes_ = false;
-  bool is_rerouting_ =
-      false;  // The owner has not been told yet, so new requests must not overtake.
+  // The owner has not been told yet, so new requests must not overtake.
+  bool is_rerouting_ = false;
+  // The socket has refused a request since the node last answered a ping.
+  bool was_refused_ = false;
+  // It has refused another one. Requests wait until the node answers a ping.
+  bool is_held_ = false;
   Change change_;
 };
 

@@ -148,8 +148,8 @@ Status FrontHub::Connect(Incarnation region) {
   if (is_own) link.address.endpoint = options.gateway;
   // Another region may be away for days, and is not to get then what was given up long ago.
   link.when_down = is_own ? core::WhenDown::kQueue : core::WhenDown::kDrop;
-  link.identity = NewSealedId(core::SnapshotKey::FromSecret(config.secret), SealedRole::kFront,
-                              core::RandomBits());
+  link.new_identity =
+      SealedIdentities(core::SnapshotKey::FromSecret(config.secret), SealedRole::kFront);
   auto line = std::make_unique<Line>(this);
   RETURN_IF_ERROR(line->Connect(std::move(link)));
   lines_[region] = std::move(line);

@@ -30,7 +30,8 @@ void GatewayDoor::OnRequest(Instant now, ClientPeer peer, std::string bytes, Doo
     ++stats_.limited;
     return refuse(TooFast(*wait, "this connection"));
   }
-  const bool is_full = asked_.size() >= options_.requests_max;
+  const bool is_full =
+      asked_.size() >= options_.requests_max || kept_bytes_ >= options_.kept_bytes_max;
   if (is_congested_ || (is_full && !numbers_.contains({peer, *number}))) {
     ++stats_.overloaded;
     return refuse(Status::Overloaded(1000, "too many requests are under way here; try again"));
@@ -45,7 +46,10 @@ void GatewayDoor::OnRequest(Instant now, ClientPeer peer, std::string bytes, Doo
   asked.forget_at = now + options_.forget_after;
   by_age_.emplace(asked.forget_at, at->second);
   SetNumber(&bytes, at->second);
-  if (options_.keeps_requests) asked.bytes = bytes;
+  if (options_.keeps_requests) {
+    kept_bytes_ += bytes.size() - asked.bytes.size();
+    asked.bytes = bytes;
+  }
   out->requests.push_back(std::move(bytes));
 }
 
@@ -103,6 +107,7 @@ void GatewayDoor::Forget(AskedMap::iterator at) {
   CHECK(at != asked_.end(), "what is forgotten was asked");
   by_age_.erase({at->second.forget_at, at->first});
   numbers_.erase(at->second.origin);
+  kept_bytes_ -= at->second.bytes.size();
   asked_.erase(at);
 }
 

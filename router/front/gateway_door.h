@@ -37,6 +37,7 @@ struct DoorOptions {
   core::Duration forget_after = std::chrono::minutes(6);  // longer than a gateway holds anything
   uint32_t connection_rate = 0;
   bool keeps_requests = false;  // So that Rerouted can send them again.
+  size_t kept_bytes_max = size_t{64} << 20;
 };
 
 struct DoorOutput {
@@ -93,6 +94,7 @@ class GatewayDoor {
   AskedMap asked_;
   std::set<std::pair<core::Instant, uint64_t>> by_age_;  // (forget_at, upstream number)
   uint64_t next_number_ = 1;
+  size_t kept_bytes_ = 0;
   bool is_congested_ = false;
   DoorStats stats_;
 };

@@ -57,7 +57,7 @@ class GatewayHostImpl final : public GatewayHost {
     ASSIGN_OR_RETURN(clients_, ListenForClients(options_.endpoint));
     RegionLinkOptions link =
         LinkBetween(options_.config, options_.region, *options_.config.FindRegion(options_.region));
-    link.identity = NewSealedId(key, SealedRole::kFront, core::RandomBits());
+    link.new_identity = SealedIdentities(key, SealedRole::kFront);
     link.watch = WatchWith(&poller_);
     ASSIGN_OR_RETURN(upstream_, RegionLink::Connect(context, std::move(link)));
     poller_.Add(clients_->pollable());

@@ -80,7 +80,8 @@ void Gateway::Impl::Begin(Instant at, GatewayOutput* to) {
 // ---- answers
 
 void Gateway::Impl::Reply(const Origin& origin, const ResponseBody& body) {
-  if (const auto* status = std::get_if<Status>(&body)) {
+  const auto* status = std::get_if<Status>(&body);
+  if (status != nullptr) {
     CHECK(!status->ok(), "only what failed is answered by its status");
     ++stats.errors_by_code.at(static_cast<size_t>(status->code()));
     if (status->code() == core::Code::kMoved) ++stats.moved;
@@ -88,6 +89,7 @@ void Gateway::Impl::Reply(const Origin& origin, const ResponseBody& body) {
   std::string bytes = EncodeResponse(origin.number, body, states.blocked());
   stats.reply_bytes += bytes.size();
   out->replies.push_back({origin.peer, origin.number, std::move(bytes), KindOf(body)});
+  if (status != nullptr) out->replies.back().code = status->code();
 }
 
 void Gateway::Impl::ReplyOnce(const Origin& origin, const ResponseBody& body) {
@@ -189,6 +191,10 @@ std::optional<Instant> Gateway::NextDeadline() const {
     if (due && (!next || *due < *next)) next = due;
   }
   return next;
+}
+
+void Gateway::Withdraw(const GatewayOutput::Reply& reply) {
+  if (reply.code != core::Code::kOk) --impl_->stats.errors_by_code[static_cast<size_t>(reply.code)];
 }
 
 void Gateway::CountError(core::Code code) {

@@ -99,6 +99,7 @@ struct GatewayOutput {
     std::string bytes;  // a wire::Response
     Kind kind = Kind::kOfOneShard;
     bool is_confirmed = false;  // As in replicator::Done.
+    core::Code code = core::Code::kOk;
   };
   std::vector<Reply> replies;
   struct Digest {
@@ -130,11 +131,11 @@ struct GatewayStats {
   uint64_t reply_bytes = 0;
   uint64_t malformed = 0;
   uint64_t moved = 0;
-  uint64_t cancels = 0;
   uint64_t limited = 0;   // faster than is allowed
   uint64_t followed = 0;  // users sent to where they write from
   uint64_t repeated = 0;  // dropped, because the first waits for its answer or has had it
   std::vector<uint64_t> errors_by_code;  // index: Code
+  uint64_t cancels = 0;
 };
 
 class Gateway {
@@ -163,6 +164,8 @@ class Gateway {
 
   // Adds to the statistics an error that a node has sent in the gateway's place.
   void CountError(core::Code code);
+  // Takes out of the statistics the error of a reply that a node does not send.
+  void Withdraw(const GatewayOutput::Reply& reply);
   const GatewayStats& stats() const;
   size_t commands_waiting() const;
   size_t long_polls() const;

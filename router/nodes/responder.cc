@@ -108,9 +108,13 @@ void Responder::TakeReplies(Instant now, std::vector<NodeMessage>* responses) {
     if (at == served_.end()) continue;
     Served served = std::move(at->second);
     served_.erase(at);
-    if (!IsCurrent(served.request)) continue;
+    if (!IsCurrent(served.request)) {
+      gateway_->Withdraw(reply);  // The next primary gets the request.
+      continue;
+    }
     if (reply.kind == Reply::Kind::kOfAllShards && !served.has_passed_barrier &&
         !HOMEPORT_PLANTED("refuses-without-barrier")) {
+      gateway_->Withdraw(reply);
       before_barrier_.push_back(
           {node_->WantBarrier(), now + kConfirmWithin, std::move(served.request)});
       continue;

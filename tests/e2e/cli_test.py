@@ -204,6 +204,7 @@ def operations(cluster):
             served |= set(re.findall(r"^homeport_\w+", answer.read().decode(), re.MULTILINE))
     with open(ALERTS) as rules:
         asked = set(re.findall(r"\bhomeport_\w+", rules.read()))
+    asked = {name for name in asked if "_node_" not in name}  # nodes_test.py checks these.
     c.check(asked and asked <= served, f"alerts of what nobody serves: {asked - served}")
 
 

@@ -55,6 +55,7 @@ def moves():
             cluster.run("region", "drain", "sh", "--to", "hk")
             traffic.flows("in hk and eu")
             cluster.run("zone", "start", "sh/b")
+            cluster.run("region", "undrain", "sh")
             cluster.run("region", "refill", "sh")
             c.check([home(cluster, f"sender{n}") for n in (0, 1)] == ["eu", "sh"], "their homes")
             cluster.await_whole()
@@ -71,6 +72,19 @@ def convert():
             traffic.doors = [node["api"] for node in cluster.region("sh")["node"]]
             cluster.run("zone", "kill", "sh/a")
             traffic.flows("without the node that has the daemon's directory")
+
+
+def convert_after_failover():
+    """A region that was failed over gets no record, and its nodes must not wait for one."""
+    with NodeCluster("sh,hk", nodes=0) as cluster:
+        cluster.up()
+        cluster.create("alice", "sh")
+        cluster.run("verify")
+        cluster.run("region", "kill", "sh")
+        cluster.run("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")
+        cluster.down()
+        cluster.run("up", "--detach", "--nodes", 3, "--wait", 50, timeout=180)
+        c.check(home(cluster, "alice") == "hk", "hk serves with nodes")
 
 
 def lease():

@@ -1,17 +1,22 @@
 """Regions with three nodes, as real processes. The arguments name the stories to run."""
 
+import contextlib
 import http.client
 import json
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
 import sys
+import urllib.request
 
 import api
 import cluster as c
 from etcd_members import free_ports
 from node_cluster import BAD_REQUEST, NO_QUORUM, REFUSED, NodeCluster, Traffic
+
+ALERTS = pathlib.Path(__file__).parents[2] / "docker/prometheus/alerts.yml"
 
 
 def check_status(cluster):
@@ -123,7 +128,7 @@ def commands():
                      "--max-error-rate", 0.5)
             c.check(len(cluster.json(*drill)["zones"]) == 3, "every zone was tried")
             cluster.refused(1, "latency", *drill[:5], "--max-latency-ms", 0,
-                            "--max-latency-factor", 0.001)
+                            "--max-latency-factor", 0.001, *drill[-2:])
             c.check(cluster.nodes()["a"]["state"] != "blocked", "a failed drill unblocks")
             drills = [one["state"] for one in cluster.json("history")["history"]
                       if one["kind"] == "zone drill"]
@@ -132,13 +137,43 @@ def commands():
             cluster.refused(REFUSED, "Choose another zone", "node", "add", "sh/b")
             cluster.refused(BAD_REQUEST, "has no zone x", "zone", "block", "sh/x")
             cluster.refused(BAD_REQUEST, "has no node", "node", "drain", "sh/9")
+            cluster.refused(BAD_REQUEST, "new node's zone", "node", "add", "sh/9")
+            cluster.refused(BAD_REQUEST, "two nodes", "node", "remove", "sh/2", "--node", 3)
+            cluster.refused(BAD_REQUEST, "only the region", "node", "rebalance", "sh/a")
             cluster.run("node", "add", "sh/d")
-            for zone in "bcd":
+            with_d = cluster.config_file.read_text()
+            cluster.run("node", "remove", "sh/d")
+            cluster.config_file.write_text(with_d)  # As if the command had been interrupted.
+            cluster.refused(REFUSED, "has not ended", "node", "add", "sh/d")
+            for zone in "dbc":
                 cluster.run("node", "remove", f"sh/{zone}")
             cluster.refused(REFUSED, "caught-up copy", "node", "remove", "sh/1")
             traffic.flows("by the last node")
             cluster.run("node", "add", "sh/b")
             c.check(sorted(cluster.nodes()) == ["a", "b"], cluster.nodes())
+
+
+def addresses():
+    """The first node listens where the region's daemon would, and serves what the alerts need."""
+    with NodeCluster("sh") as cluster:
+        address = cluster.region("sh")["http"]
+        listen = address.replace("127.0.0.1", "127.0.0.2")
+        cluster.edit(f'http = "{address}"\n', f'http = "{address}"\nhttp_listen = "{listen}"\n')
+        cluster.start_daemon("--role", "coordinator")
+        cluster.start_daemon("--region", "sh", "--role", "coordinator")
+        for number in (1, 2, 3):
+            cluster.start_daemon("--region", "sh", "--role", "replica", "--replica", number)
+            cluster.start_daemon("--region", "sh", "--role", "node", "--node", number)
+        asked = set(re.findall(r"\bhomeport_\w+_node_\w+", ALERTS.read_text()))
+
+        def serves_them():
+            with contextlib.suppress(OSError):
+                page = urllib.request.urlopen(f"http://{listen}/metrics", timeout=10).read()
+                return asked and asked <= set(re.findall(r"(?m)^\w+", page.decode()))
+
+        c.wait_for(f"node 1 serves {asked}", serves_them)
+        cluster.await_whole()
+        cluster.refused(1, "cannot be measured", "zone", "drill", "sh", "--seconds", 1)
 
 
 def foreign_directories():

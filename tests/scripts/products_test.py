@@ -36,7 +36,8 @@ class ProductsTest(unittest.TestCase):
                           *(PROJECT / top for top in ("core", "coordination", "quorum_queue",
                                                       "replicator", "router", "daemon")))
         folders = {Path(site).parent.relative_to(PROJECT) for site in sites.splitlines()
-                   if not site.endswith("/planted.h")}
+                   if not site.endswith("/planted.h")
+                   and "tests" not in Path(site).relative_to(PROJECT).parts}
         self.assertTrue(folders)
         for folder in folders:
             self.assertIn(f"libhomeport_{'_'.join(folder.parts)}_planted.a",

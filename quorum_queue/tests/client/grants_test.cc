@@ -265,7 +265,7 @@ TEST(GrantGroupsTest, AnotherFormatIsRefusedWithASentence) {
       return LocalGrantStore::Open(store.file(), Incarnation(7)).status();
     };
     const Status status = with(1);
-    if (status.message().find("has format 1, this program reads formats 2 to 3") ==
+    if (status.message().find("has format 1, this program reads formats 2 to 4") ==
         std::string::npos) {
       continue;
     }

@@ -113,6 +113,22 @@ TEST_F(GatewayDoorTest, ARepeatedRequestKeepsItsUpstreamNumber) {
   EXPECT_NE(Upstream(Ask(1, 42)), first) << "another request";
 }
 
+TEST(GatewayDoorWithNodesTest, LimitsTheBytesThatItKeepsForResending) {
+  GatewayDoor door({.keeps_requests = true, .kept_bytes_max = 2000});
+  DoorOutput out;
+  const auto ask = [&](uint64_t number) {
+    const auto send = core::Send(Uin(1), number, Uin(3), std::string(1000, 'x'));
+    door.OnRequest({}, ClientPeer(1), EncodeRequest(number, send), &out);
+  };
+  for (const uint64_t number : {1, 2, 3}) ask(number);
+  EXPECT_EQ(door.stats().overloaded, 1U);
+  door.OnAnswer(EncodeResponse(*NumberOf(out.requests.at(0)), ChangedAnswer{}), &out);
+  ask(3);
+  out = {};
+  door.Rerouted(&out);
+  EXPECT_EQ(out.requests.size(), 2U);
+}
+
 TEST_F(GatewayDoorTest, RefusesMoreThanItRemembers) {
   for (uint64_t number = 1; number <= 3; ++number) Ask(1, number);
   const DoorOutput fourth = Ask(2, 9);

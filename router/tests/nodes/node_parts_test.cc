@@ -62,6 +62,9 @@ TEST(RegionRecordTest, RefusesChangesThatEndangerTheRegion) {
   EXPECT_EQ(WithoutNode(record, kOne, {kOne}).status().code(), Code::kRefused);
   EXPECT_TRUE(WithoutNode(record, kOne, {kTwo}).ok());
   const RegionRecord blocked = *WithZoneBlocked(record, "a", true);
+  EXPECT_EQ(WithoutNode(*WithDrained(blocked, kTwo, true), kThree, {kOne, kTwo}).status().code(),
+            Code::kRefused);
+  EXPECT_EQ(WithNode(blocked, {kOne, "d", "tcp://a"})->blocked_zone, "");
   EXPECT_EQ(WithZoneBlocked(blocked, "b", true).status().code(), Code::kRefused);
   EXPECT_EQ(WithDrained(*WithDrained(blocked, kTwo, true), kThree, true).status().code(),
             Code::kRefused);

@@ -393,6 +393,26 @@ TEST(NodeFaultsTest, PrimariesAreSpreadAndReturnAfterABlock) {
   calm.ExpectNothingLost();
 }
 
+// `zone drill` judges a block by the errors that the nodes count.
+TEST(NodeFaultsTest, ARequestThatFollowsAMovedShardIsNotCountedAsFailed) {
+  CalmWorld calm(1);
+  const auto errors = [&] {
+    uint64_t sum = 0;
+    for (size_t zone = 0; zone < 3; ++zone) {
+      for (const uint64_t count : calm.set.node(zone)->stats().errors_by_code) sum += count;
+    }
+    return sum;
+  };
+  const uint64_t before = errors();
+  for (const bool is_blocked : {true, false}) {
+    calm.set.Change(
+        [&](RegionRecord record) { return WithZoneBlocked(std::move(record), "a", is_blocked); });
+    for (int i = 0; i < 100; ++i) ASSERT_LT(calm.TimeToServe(i % 3), 10s);
+    calm.world.RunFor(1s);
+  }
+  EXPECT_EQ(errors(), before);
+}
+
 TEST(NodeFaultsTest, ANodeThatStartsBehindDoesNotCallItselfCaughtUp) {
   CalmWorld calm(1);
   calm.set.Crash(0, true);
@@ -463,7 +483,17 @@ void RestartWhileFrozen(uint64_t seed) {
   world.RestartRegion(0);
   world.RunFor(3s);
   failovers.SetCut(0, false);
-  ASSERT_TRUE(world.RunUntil([&] { return world.IsDead(2); }, 30s));
+  const auto describe = [&] {
+    const replicator::TakeoverStatus other = world.region(1).Status().takeover;
+    std::string text =
+        fmt::format("{}region 1 waits for {}\n", calm.set.Describe(), other.waits_for);
+    for (const core::Cut& cut : failovers.state().attempt->cuts) {
+      text += fmt::format("shard {} is cut at {}; region 1 has {}\n", cut.stream.shard().value(),
+                          cut.last.value(), world.region(1).AppliedOf(cut.stream).value());
+    }
+    return text;
+  };
+  ASSERT_TRUE(world.RunUntil([&] { return world.IsDead(2); }, 30s)) << describe();
   world.RunFor(1s);
   EXPECT_TRUE(world.violations().empty()) << world.violations()[0];
 }

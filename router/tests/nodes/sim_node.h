@@ -40,6 +40,7 @@ class SimNode : private RegionView {
   void Step(replicator::NodeEvent event);
   void ReceiveFromClient(ClientPeer peer, std::string bytes);
   void ReceiveFromNode(NodeMessage message);
+  const GatewayStats& stats() const { return gateway_.stats(); }
   // Runs any command, also one that the gateway does not accept from clients.
   void Execute(core::Command command, OnResult on_result, bool has_passed_barrier = false);
   void LookUp(core::StreamId stream, core::Seq from,
