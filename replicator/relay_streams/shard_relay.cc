@@ -204,9 +204,7 @@ void ShardRelay::AppendPulled() {
 }
 
 void ShardRelay::Record(const FailoverView& view) {
-  const bool is_newer = recorded_ && view.IsNewerThan(*recorded_);
-  const bool is_older = recorded_ && recorded_->IsNewerThan(view);
-  if (!is_newer && !(is_older && HOMEPORT_PLANTED("unfrozen-by-old-view"))) return;
+  if (!recorded_ || !view.IsNewerThan(*recorded_)) return;
   recorded_ = view;
   stream_.Append(EncodeRelayRecord(view));
 }

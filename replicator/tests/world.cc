@@ -462,7 +462,7 @@ void World::AskRelay(size_t from, uint64_t process, const FetchRelay& fetch) {
     if (lost || !Answers(to)) return respond({});
     if (!nodes_[to].is_driven) return respond(LoadFrom(nodes_[to], {fetch.stream, fetch.from}));
     nodes_[to].driver->LookUp(fetch.stream, fetch.from, respond);
-    At(seconds(1), [respond] { respond({}); });
+    At(seconds(3), [respond] { respond({}); });  // RelayFetcher waits as long.
   });
 }
 

@@ -61,9 +61,12 @@ def run(command: Sequence[object], stdin: bytes = b"", codes: Sequence[int] = (0
 
 
 def free_ports(count: int) -> list[int]:
-    """Returns free loopback ports below the range that outgoing connections use."""
+    """Returns free loopback ports below those that `homeport init` and outgoing connections use.
+
+    They are adjacent, so that tests that start together rarely choose the same one.
+    """
     ports: list[int] = []
-    for port in random.sample(range(10000, 32768), 2000):
+    for port in range(random.randrange(1100, 9700), 10000):
         with socket.socket() as probe, contextlib.suppress(OSError):
             probe.bind(("127.0.0.1", port))
             ports.append(port)

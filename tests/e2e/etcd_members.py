@@ -1,6 +1,8 @@
 """A three-member etcd on loopback."""
 
+import contextlib
 import os
+import random
 import socket
 import subprocess
 
@@ -8,11 +10,14 @@ MEMBERS = 3
 
 
 def free_ports(count):
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [one.getsockname()[1] for one in sockets]
-    for one in sockets:
-        one.close()
-    return ports
+    """Returns free loopback ports below those that `homeport init` and outgoing connections use."""
+    ports = []
+    for port in range(random.randrange(1100, 9700), 10000):
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            ports.append(port)
+        if len(ports) == count:
+            return ports
+    raise AssertionError(f"there are no {count} free ports")
 
 
 class Etcd:

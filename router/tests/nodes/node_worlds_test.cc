@@ -542,7 +542,6 @@ INSTANTIATE_TEST_SUITE_P(
                     Planted{"record-not-gossiped", RebuildUnseenByThePrimary},
                     Planted{"checkpoint-before-listing", RebuildUnseenByThePrimary},
                     Planted{"freeze-ignored-after-promotion", RestartWhileFrozen},
-                    Planted{"unfrozen-by-old-view", RestartWhileFrozen},
                     Planted{"no-read-index", RunRandomNodes},
                     Planted{"earlier-round-reused", RunRandomNodes},
                     Planted{"no-barrier", RunRandomNodes},
