@@ -431,7 +431,8 @@ Status NodeHost::MarkRegionOver(const std::string& why) {
 }
 
 void NodeHost::AddNodes(HelloAnswer* hello) const {
-  hello->avoid = !node_.WantsClients();
+  // While a node catches up after its start, its iterations are long and would delay every caller.
+  hello->avoid = !node_.WantsClients() || !(has_caught_up_ || IsCaughtUp());
   const auto own =
       std::ranges::find(hello->regions, self_.incarnation, &GatewayAddress::incarnation);
   own->nodes.clear();

@@ -36,6 +36,8 @@ void NodeChoice::Pong(Instant now, size_t node, bool avoid) {
   // A node that asks to be avoided is still better than one that does not respond.
   const bool is_better = IsFailing(now) || (!avoid && (is_avoided_ || node == 0));
   if (node != current_ && (!is_better || !nodes_[node].is_connected)) return;
+  // It may have been probed at the idle rate, and from now on it must be watched closely.
+  if (node != current_) nodes_[node].ping_at = now;
   is_rerouted_ |= node != current_;
   current_ = node;
   was_connected_ = true;

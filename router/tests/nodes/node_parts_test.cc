@@ -275,6 +275,17 @@ TEST_F(NodeChoiceTest, LeavesAHangingNodeAndReturnsWhenItHasRecovered) {
   EXPECT_EQ(choice_.current(), 0U);
 }
 
+TEST_F(NodeChoiceTest, LeavesANodeThatHangsJustAfterTheCallerHasReturnedToIt) {
+  states_[0] = kSilent;
+  Pass(2s);
+  states_[0] = kHealthy;
+  for (int i = 0; i < 600 && choice_.current() != 0; ++i) Pass(10ms);
+  ASSERT_EQ(choice_.current(), 0U);
+  states_[0] = kSilent;
+  Pass(520ms);
+  EXPECT_NE(choice_.current(), 0U);
+}
+
 TEST_F(NodeChoiceTest, LeavesAtOnceWhenTheConnectionCloses) {
   states_[0] = kSilent;
   choice_.SetConnected(now_, 0, false);
