@@ -3,12 +3,14 @@
 import contextlib
 import http.client
 import json
+import os
 import pathlib
 import re
 import shutil
 import signal
 import subprocess
 import sys
+import time
 import urllib.request
 
 import api
@@ -108,6 +110,26 @@ def rebuild():
             cluster.await_whole()
 
 
+def fail_a_drill(cluster):
+    """The replicas stand still for a moment while a zone is blocked."""
+    def is_replica(process):
+        return process["region"] == "sh" and process["role"] == "replica"
+
+    command = cluster.command(("zone", "drill", "sh", "--seconds", 2))
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+                          text=True) as drill:
+        pids = [process["pid"] for process in cluster.processes() if is_replica(process)]
+        first_line = drill.stderr.readline()
+        c.check("blocking zone" in first_line, first_line)
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+        time.sleep(1.5)  # This is the harm: longer than a probe waits.
+        for pid in pids:
+            os.kill(pid, signal.SIGCONT)
+        said = drill.stderr.read()
+    c.check(drill.returncode == 1 and " rose from " in said, said)
+
+
 def commands():
     with NodeCluster() as cluster:
         cluster.up()
@@ -127,8 +149,7 @@ def commands():
             drill = ("zone", "drill", "sh", "--seconds", 1, "--max-latency-ms", 5000,
                      "--max-error-rate", 0.5)
             c.check(len(cluster.json(*drill)["zones"]) == 3, "every zone was tried")
-            cluster.refused(1, "latency", *drill[:5], "--max-latency-ms", 0,
-                            "--max-latency-factor", 0.001, *drill[-2:])
+            fail_a_drill(cluster)
             c.check(cluster.nodes()["a"]["state"] != "blocked", "a failed drill unblocks")
             drills = [one["state"] for one in cluster.json("history")["history"]
                       if one["kind"] == "zone drill"]
