@@ -29,8 +29,8 @@ struct RegionLinkOptions {
   GatewayAddress address;  // Its `endpoint` is preferred to its `nodes`.
   // What a link without nodes does with requests while it has no connection.
   core::WhenDown when_down = core::WhenDown::kQueue;
-  // Returns a new identity for each socket. Two sockets may reach the same node, for example through
-  // a load balancer, and would close each other's connection if they shared one. Null: none.
+  // Returns a new identity for each socket. Two sockets may reach the same node, as through a load
+  // balancer, and would close each other's connection if they shared one. Null: none.
   std::function<core::PeerId()> new_identity = nullptr;
   // Returns where to connect to reach a node that the link has learned of. Null: it learns none.
   std::function<std::string(const std::string&)> reach = nullptr;

@@ -113,8 +113,8 @@ def serve(cluster, urls, one, two):
     sock = zmtp.dealer(one.endpoint)
     for _ in range(300):
         sock.sendall(zmtp.message(chance.randbytes(8 * chance.randint(0, 20))))
-    sock.close()
     c.wait_for("garbage is counted", lambda: metric(one, "malformed_total") > 50)
+    sock.close()  # With unread responses this resets the connection, which discards what was sent.
     c.check(one.process.poll() is None, "the gateway lives")
 
     floods_while_the_region_hangs(cluster, one)
