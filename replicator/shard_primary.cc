@@ -117,6 +117,9 @@ void ShardPrimary::StepReader(Instant now, qq::ReaderEvent event, Outbox* out) {
       out->Warn("needs_bootstrap", fmt::format("stream={} applied={} first={}", stream(),
                                                applier_.applied(), trimmed->first));
     } else if (auto* lost = std::get_if<qq::HeldNowhereEffect>(&effect)) {
+      // Until a node has opened the stream, it may not know the newest replica group. The keeper
+      // raises this alarm too.
+      if (options_.is_member && !open_.has_value()) continue;
       held_nowhere_ = lost->seq;
       out->Warn("held_nowhere", fmt::format("stream={} seq={}", stream(), lost->seq));
     }
@@ -317,6 +320,21 @@ void ShardPrimary::StartEvaluating() {
   const std::vector<core::Uin> parked =
       core::LoadParkedTargets(*store_, options_.shard, options_.self);
   unpark_.assign(parked.begin(), parked.end());
+}
+
+// Reads on this node, also those of other shards' primaries, resolve homes by the row that the
+// primary writes in ActByTakeovers. That row is in no entry, so a follower writes it too.
+void ShardPrimary::FollowTakeovers() {
+  const core::Takeovers* known = options_.takeovers;
+  if (known == nullptr || known->count() == followed_takeovers_) return;
+  const uint32_t acts_by = core::ActingBy(*store_, options_.shard).count();
+  const uint32_t may = core::MayActBy(*known, options_.self, acts_by);
+  if (may > acts_by) {
+    core::WriteBatch batch;
+    batch.Put(core::ActsByKey(options_.shard), core::EncodeNumber(may));
+    if (!store_->Write(batch).ok()) return;  // A later iteration tries again.
+  }
+  followed_takeovers_ = may;
 }
 
 // Between two entries, with nothing under way: what is evaluated is judged by one state of things.
@@ -542,6 +560,7 @@ void ShardPrimary::EndOfTurn(Instant now, core::WallMs wall, Outbox* out) {
   if (evaluator_ == nullptr && awaited_.has_value()) BecomeReady(out);
   TakeOverIfRegranted(now, out);
   ActByTakeovers(wall, out);
+  if (writer_ == nullptr) FollowTakeovers();
   more_ = reader_ != nullptr && !catch_up_.empty() && !applier_.blocked();
   if (evaluator_ != nullptr) {
     if (!sweep_.has_value()) sweep_.emplace(options_.sweep, now);

@@ -197,6 +197,7 @@ class ShardPrimary {
   void BecomeReady(Outbox* out);
   void StartEvaluating();
   void ActByTakeovers(core::WallMs wall, Outbox* out);
+  void FollowTakeovers();
   void ReadTails(Instant now, Outbox* out);
 
   bool HasWork() const {
@@ -264,8 +265,9 @@ class ShardPrimary {
   // In the role of a dead region, or in its own: 0.
   using RoleSource = std::pair<Incarnation, StreamId>;
   std::map<RoleSource, Source> sources_;
-  RoleSource last_source_;                        // where the last turn of consuming ended
-  core::Takeovers acts_by_;                       // as its evaluator does
+  RoleSource last_source_;   // where the last turn of consuming ended
+  core::Takeovers acts_by_;  // as its evaluator does
+  uint32_t followed_takeovers_ = 0;
   std::map<StreamId, TailReader> tails_;          // of the dead whose heir it is
   Seq last_tail_;                                 // the last own entry that has_tail
   std::map<Incarnation, RegionReplicas> others_;  // where the others' replicas are by now

@@ -83,6 +83,9 @@ void RelayStream::StepReader(Instant now, qq::ReaderEvent event, Outbox* out) {
       }
       next_ = deliver->run.last() + 1;
     } else if (const auto* lost = std::get_if<qq::HeldNowhereEffect>(&effect)) {
+      // Until a node has opened the stream, it may not know the newest replica group. The keeper
+      // raises this alarm too.
+      if (open_ == Seq(0)) continue;
       out->Warn("held_nowhere", fmt::format("stream={} seq={}", stream, lost->seq));
     } else {
       has_gap_ = true;

@@ -2,6 +2,7 @@
 // docs/simulation.md.
 #include <gtest/gtest-spi.h>
 
+#include "core/messaging/entries/takeovers.h"
 #include "core/planted.h"
 #include "replicator/tests/chat.h"
 #include "replicator/tests/failovers.h"
@@ -237,6 +238,16 @@ class RandomNodes {
     }
   }
 
+  void CheckActsByAllFailovers(NodeSet* set) const {
+    for (size_t zone = 0; zone < NodeSet::kZones; ++zone) {
+      for (ShardId shard(0); set->node(zone) != nullptr && shard.value() < world_.shards();
+           ++shard) {
+        EXPECT_EQ(core::ActingBy(set->node(zone)->rows(), shard).count(), world_.takeovers())
+            << "node " << zone + 1 << ", shard " << shard.value();
+      }
+    }
+  }
+
   void Check() {
     EXPECT_TRUE(world_.violations().empty()) << world_.violations()[0];
     for (const std::string& why : world_.stops()) {
@@ -248,6 +259,7 @@ class RandomNodes {
       chat_.Check(region);
       if (region < all_.sets.size()) {
         EXPECT_EQ(all_.sets[region]->Difference(), "");
+        CheckActsByAllFailovers(all_.sets[region]);
       }
     }
     if (seed_ % 8 != 3) return;
@@ -279,6 +291,12 @@ TEST(RandomNodesTest, NothingIsLostDoubledOrStaleWhateverFails) {
   EXPECT_GT(seen.rebuilds, 10U);
   EXPECT_GT(seen.failovers, 5U);
   EXPECT_GT(seen.reads, 2000U);
+}
+
+TEST(RandomNodesRegressionTest, SeedsThatOnceFailed) {
+  // Nodes raised `held_nowhere` before they knew of a new replica group, and followers did not act
+  // by a failover to a third region, so a sync stopped at a group message beyond the cut.
+  for (const uint64_t seed : {5000114, 5000380, 5000639, 5000144}) RunRandomNodes(seed);
 }
 
 // ---- One fault at a time.
