@@ -229,7 +229,12 @@ def queue_tools(cluster):
     c.check([line["seq"] for line in lines] == list(range(first, committed + 1)), f"{stream}: dump")
     trimmed = max(s["trimmed"] for s in cluster.json("queue", "status")["regions"][0]["streams"] if s["stream"] == stream)
     c.check(first == 1 or trimmed >= first - 1, f"{stream}: begins with {first}, trimmed {trimmed}")
-    decoded = cluster.json("queue", "inspect", stream, "--from", first, "--count", committed)["entries"]
+    try:
+        decoded = cluster.json("queue", "inspect", stream, "--from", first, "--count", committed)["entries"]
+    except c.CommandFailed as failed:
+        if "TRIMMED" not in failed.stderr:
+            raise
+        return queue_tools(cluster)  # It was trimmed between the two commands.
     if first == 1:
         c.check(lines[0]["base64"] == "", "the first entry is a writer's Open")
         c.check([e["kind"] for e in decoded[:1]] == ["open"], f"{decoded[:1]}")

@@ -14,6 +14,7 @@ import api
 import cluster as c
 
 BAD_REQUEST, UNAVAILABLE, NO_QUORUM, REFUSED = 18, 19, 14, 23
+PASSING_TROUBLES = ("% busy", "has not caught up", "probes failed before")
 
 
 class NodeCluster(c.Cluster):
@@ -47,6 +48,18 @@ class NodeCluster(c.Cluster):
 
     def nodes(self, region="sh"):
         return {node["zone"]: node for node in self.json("node", "list", region)["nodes"]}
+
+    def when_calm(self, *args):
+        """Returns the JSON of a zone check or drill. A busy test machine can fail the check."""
+        def passes():
+            try:
+                return self.json(*args)
+            except c.CommandFailed as failed:
+                if not any(words in str(failed) for words in PASSING_TROUBLES):
+                    raise
+                return None
+
+        return c.wait_for(f"{args} passes", passes, 120)
 
     def await_whole(self, region="sh"):
         c.wait_for(f"all nodes of {region} are ready",

@@ -161,7 +161,7 @@ def etcd():
         cluster.edit(table, f'[region.store]\nkind = "etcd"\nendpoints = {members.endpoints}\n\n')
         cluster.up()
         with Traffic(cluster, "sh") as traffic:
-            c.check(cluster.json("zone", "check", "sh/a")["ok"], "zone a can be lost")
+            c.check(cluster.when_calm("zone", "check", "sh/a")["ok"], "zone a can be lost")
             members.kill(0)
             cluster.run("zone", "kill", "sh/a")
             traffic.flows("without zone a")

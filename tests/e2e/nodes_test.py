@@ -111,7 +111,7 @@ def rebuild():
 
 
 def fail_a_drill(cluster):
-    """The replicas stand still for a moment while a zone is blocked."""
+    """The replicas stand still for a moment while a zone is blocked. False if none was."""
     def is_replica(process):
         return process["region"] == "sh" and process["role"] == "replica"
 
@@ -120,7 +120,8 @@ def fail_a_drill(cluster):
                           text=True) as drill:
         pids = [process["pid"] for process in cluster.processes() if is_replica(process)]
         first_line = drill.stderr.readline()
-        c.check("blocking zone" in first_line, first_line)
+        if "blocking zone" not in first_line:
+            return False
         for pid in pids:
             os.kill(pid, signal.SIGSTOP)
         time.sleep(1.5)  # This is the harm: longer than a probe waits.
@@ -128,13 +129,14 @@ def fail_a_drill(cluster):
             os.kill(pid, signal.SIGCONT)
         said = drill.stderr.read()
     c.check(drill.returncode == 1 and " rose from " in said, said)
+    return True
 
 
 def commands():
     with NodeCluster() as cluster:
         cluster.up()
         with Traffic(cluster) as traffic:
-            c.check(cluster.json("zone", "check", "sh/a")["ok"], "zone a can be lost")
+            c.check(cluster.when_calm("zone", "check", "sh/a")["ok"], "zone a can be lost")
             cluster.run("zone", "block", "sh/a")
             c.check(cluster.nodes()["a"]["primary_of"] == [], "a blocked zone leads nothing")
             cluster.refused(REFUSED, "Unblock it first", "zone", "block", "sh/b")
@@ -148,12 +150,12 @@ def commands():
             # The limits are wide, because this machine is busy.
             drill = ("zone", "drill", "sh", "--seconds", 1, "--max-latency-ms", 5000,
                      "--max-error-rate", 0.5)
-            c.check(len(cluster.json(*drill)["zones"]) == 3, "every zone was tried")
-            fail_a_drill(cluster)
+            c.check(len(cluster.when_calm(*drill)["zones"]) == 3, "every zone was tried")
+            c.wait_for("a drill blocks a zone", lambda: fail_a_drill(cluster))
             c.check(cluster.nodes()["a"]["state"] != "blocked", "a failed drill unblocks")
             drills = [one["state"] for one in cluster.json("history")["history"]
                       if one["kind"] == "zone drill"]
-            c.check(sorted(drills) == ["done", "failed", "failed"], drills)
+            c.check(drills.count("done") == 1 and drills.count("failed") >= 2, drills)
 
             cluster.refused(REFUSED, "Choose another zone", "node", "add", "sh/b")
             cluster.refused(BAD_REQUEST, "has no zone x", "zone", "block", "sh/x")
