@@ -41,6 +41,8 @@ void Puller::Reset(Seq relayed) {
 
 void Puller::Stop() {
   reader_.reset();
+  seems_to_begin_at_.reset();
+  begins_at_.reset();
   held_nowhere_.reset();
   cut_ = Seq(0);
   fetch_at_.reset();
@@ -127,11 +129,16 @@ void Puller::StepReader(Instant now, qq::ReaderEvent event, Outbox* out) {
       Yield({first, {}, {}, {}});
       reader_.reset();
     } else {
-      begins_at_ = first;
-      out->Warn("needs_bootstrap",
-                fmt::format("stream={} applied={} first={}", options_.stream, applied(), first));
+      seems_to_begin_at_ = first;
     }
   }
+}
+
+void Puller::ConfirmGap(Outbox* out) {
+  begins_at_ = std::exchange(seems_to_begin_at_, std::nullopt);
+  if (!begins_at_) return;
+  out->Warn("needs_bootstrap",
+            fmt::format("stream={} applied={} first={}", options_.stream, applied(), *begins_at_));
 }
 
 // ---- Other regions.

@@ -52,6 +52,11 @@ class Puller {
   void Fetched(Instant now, const RelayFetched& fetched);
   void Tick(Instant now, Outbox* out);
 
+  // Whether the home has trimmed entries that were not pulled here. A replaced primary finds that
+  // too, so the alarm waits for ConfirmGap, which says that this node was still the primary.
+  bool suspects_gap() const { return seems_to_begin_at_.has_value(); }
+  void ConfirmGap(Outbox* out);
+
   // Returns what was pulled since the last call. An empty run means what it does in Relayed.
   std::vector<quorum_queue::EntryRun> TakeRuns() { return std::exchange(runs_, {}); }
 
@@ -79,6 +84,7 @@ class Puller {
 
   std::unique_ptr<quorum_queue::Reader> reader_;  // Null unless it follows the home.
   Seq home_committed_;
+  std::optional<Seq> seems_to_begin_at_;
   std::optional<Seq> begins_at_;
   std::optional<Seq> held_nowhere_;
 

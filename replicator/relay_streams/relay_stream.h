@@ -58,6 +58,8 @@ class RelayStream {
   // The epoch of the writer and the seq of its Open entry. Both are 0 until that entry commits.
   core::WriterEpoch epoch() const { return open_ == Seq(0) ? core::WriterEpoch() : epoch_; }
   Seq open() const { return open_; }
+  // The seq that the next appended record gets. REQUIRES: is_open().
+  Seq next_appended() const { return next_ + uncommitted_.size(); }
   uint64_t uncommitted_bytes() const { return uncommitted_bytes_; }
   // The numbers of the replicas, in the order in which this node reads them.
   std::vector<uint8_t> ReadingOrder() const;

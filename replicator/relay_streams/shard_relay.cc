@@ -83,6 +83,7 @@ Puller* ShardRelay::PullerOf(StreamId stream) {
 void ShardRelay::StopPulling() {
   recorded_.reset();
   drain_.reset();
+  gap_probes_.clear();
   lookup_.Cancel();
   for (Puller& puller : pullers_) puller.Reset(Seq(0));
 }
@@ -176,6 +177,7 @@ void ShardRelay::EndOfTurn(Instant now, const FailoverView& view, uint64_t unapp
     for (Puller& puller : pullers_) puller.Reset(index_.head().EndOf(puller.stream()).last);
   }
   AppendPulled();
+  ConfirmGaps(out);
   for (Puller& puller : pullers_) puller.SetPaused(now, is_behind_, out);
   if (std::ranges::any_of(pullers_, &Puller::is_importing)) {
     for (Puller& puller : pullers_) {
@@ -200,6 +202,19 @@ void ShardRelay::AppendPulled() {
         offset += count;
       }
     }
+  }
+}
+
+// Appends the current view again. If that commits, no other node has pulled further.
+void ShardRelay::ConfirmGaps(Outbox* out) {
+  for (Puller& puller : pullers_) {
+    if (!puller.suspects_gap() || !recorded_) {
+      gap_probes_.erase(puller.stream());
+      continue;
+    }
+    const auto [probe, is_new] = gap_probes_.try_emplace(puller.stream(), stream_.next_appended());
+    if (is_new) stream_.Append(EncodeRelayRecord(*recorded_));
+    if (index_.head().record >= probe->second) puller.ConfirmGap(out);
   }
 }
 

@@ -83,6 +83,7 @@ class ShardRelay {
   Puller* PullerOf(StreamId stream);
   void StopPulling();
   void AppendPulled();
+  void ConfirmGaps(Outbox* out);
   void Record(const FailoverView& view);
   void Adopt(Instant now, const FailoverView& view);
   bool IsDrained(Instant now, const FailoverView& view, const core::TakeoverAttempt& attempt);
@@ -104,6 +105,8 @@ class ShardRelay {
   // The last view that was appended or read. It is set while the stream is open.
   std::optional<FailoverView> recorded_;
   std::optional<Drain> drain_;
+  // For a puller that suspects a gap, the record whose commit confirms it.
+  std::map<StreamId, Seq> gap_probes_;
 };
 
 }  // namespace homeport::replicator

@@ -297,6 +297,7 @@ TEST(RandomNodesRegressionTest, SeedsThatOnceFailed) {
   // Nodes raised `held_nowhere` before they knew of a new replica group, and followers did not act
   // by a failover to a third region, so a sync stopped at a group message beyond the cut.
   for (const uint64_t seed : {5000114, 5000380, 5000639, 5000144}) RunRandomNodes(seed);
+  RunRandomNodes(6004883);  // A replaced primary raised `needs_bootstrap`.
 }
 
 // ---- One fault at a time.
@@ -441,6 +442,29 @@ TEST(NodeFaultsTest, ANodeThatStartsBehindDoesNotCallItselfCaughtUp) {
   const SimNode& node = *calm.set.node(0);
   ASSERT_TRUE(calm.world.RunUntil([&] { return node.node().Nodes()[0].is_caught_up; }, 5s));
   EXPECT_GE(core::AppliedSeq(node.rows(), stream), committed);
+}
+
+TEST(NodeFaultsTest, ARegionThatWasAwayPastTheRetentionLimitSaysSo) {
+  replicator::WorldOptions options = CalmWorld::Options(1);
+  options.region.flush_every = 500ms;
+  options.region.retention_time = 5s;
+  options.regions = 3;
+  CalmWorld calm(options, {});
+  World& world = calm.world;
+  for (const size_t region : {0, 1, 2}) world.GiveUp(region);
+  for (const size_t other : {1, 2}) world.SetCut(0, other, true);
+  for (int second = 0; second < 20; ++second) {
+    calm.chat.StartSending(2);
+    world.RunFor(1s);
+  }
+  for (const size_t other : {1, 2}) world.SetCut(0, other, false);
+  const auto says_so = [&] {
+    const SimNode* node = calm.set.node(0);
+    return node != nullptr &&
+           std::ranges::any_of(node->node().Status().streams,
+                               [](const auto& lag) { return lag.begins_at.has_value(); });
+  };
+  EXPECT_TRUE(world.RunUntil(says_so, 20s)) << calm.set.Describe();
 }
 
 // Each node has one spare grant, and can get no other.
