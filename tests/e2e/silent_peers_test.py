@@ -7,7 +7,6 @@ their own, and are skipped where the test may not create any.
 import contextlib
 import json
 import os
-import pathlib
 import re
 import select
 import shutil
