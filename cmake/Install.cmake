@@ -8,7 +8,7 @@ install(TARGETS homeport homeportd RUNTIME COMPONENT programs)
 
 # Programs link the five names that the package documents. The folders' libraries are exported as
 # Homeport::parts::<folder> because they are static libraries; their names may change.
-set(parts core core_config core_store core_io core_net)
+set(parts core core_security core_config core_store core_io core_tls core_net)
 foreach(folder protocol replica stream repair storage server client keeper)
   list(APPEND parts quorum_queue_${folder})
 endforeach()
@@ -52,7 +52,9 @@ foreach(folder core quorum_queue)
     endif()
   endforeach()
 endforeach()
-foreach(header quorum_queue/protocol/group_orders.h quorum_queue/protocol/replica_slot.h)
+foreach(header quorum_queue/protocol/group_orders.h quorum_queue/protocol/replica_slot.h
+    core/security/audit_record.h core/security/claims.h core/security/identity.h
+    core/tls/security.h core/tls/tls.h)
   _homeport_install_header(${CMAKE_SOURCE_DIR} ${header})
 endforeach()
 

@@ -13,7 +13,7 @@ struct Row {
   std::string_view name;
   int exit_code;
 };
-constexpr std::array<Row, 14> kCodes = {{
+constexpr std::array<Row, 15> kCodes = {{
     {Code::kOk, 0, "OK", 0},
     {Code::kMoved, 1, "MOVED", 11},
     {Code::kFenced, 2, "FENCED", 12},
@@ -28,6 +28,7 @@ constexpr std::array<Row, 14> kCodes = {{
     {Code::kIo, 11, "IO", 21},
     {Code::kResync, 12, "RESYNC", 22},
     {Code::kRefused, 13, "REFUSED", 23},
+    {Code::kUnauthenticated, 14, "UNAUTHENTICATED", 24},
 }};
 
 constexpr bool InOrder() {

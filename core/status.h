@@ -32,9 +32,10 @@ enum class Code : uint16_t {
   kIo = 11,          // the operating system refused: file, socket, disk
   kResync = 12,      // the snapshot is below what is kept: begin again without one
   kRefused = 13,     // well formed, but not allowed: blocked, no member, not the owner, too late
+  kUnauthenticated = 14,  // The token is missing, invalid, expired or revoked.
 };
 
-inline constexpr Code kLastCode = Code::kRefused;
+inline constexpr Code kLastCode = Code::kUnauthenticated;
 
 std::string_view CodeName(Code code);  // "MOVED"; "UNKNOWN" for a number without a row
 int ExitCode(Code code);               // of the CLI: 0, or 10 + number

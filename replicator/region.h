@@ -175,8 +175,8 @@ struct KeptElsewhere {
 using RegionEvent =
     std::variant<QueueAnswer, quorum_queue::ReadNotSent, quorum_queue::ReleaseNews, Execute,
                  Regrant, UseIds, ReplicasChanged, RelayPersisted, RelayLoaded, StoreFlushed,
-                 TakeoverStateKnown, RelayFetched, EndOfTurn, RegionTick, Promote, MayServe, Demote,
-                 ReadOwnStreamsAt, Relayed, TrimOwnStream, KeptElsewhere>;
+                 TakeoverStateKnown, RelayFetched, EndOfTurn, RegionTick>;
+using MemberEvent = std::variant<Promote, MayServe, Demote, ReadOwnStreamsAt, Relayed, TrimOwnStream, KeptElsewhere>;
 
 // ---- effects
 
@@ -311,6 +311,7 @@ class Region {
   ~Region();
 
   void Step(Instant now, RegionEvent event, std::vector<RegionEffect>* effects);
+  void Step(Instant now, MemberEvent event, std::vector<RegionEffect>* effects);
   std::optional<Instant> NextDeadline() const;
 
   bool ready() const;  // all shards
@@ -328,6 +329,9 @@ class Region {
   bool lacks_relay() const;
 
  private:
+  template <class Event>
+  void Take(Instant now, Event& event, std::vector<RegionEffect>* effects);
+
   struct Impl;
   std::unique_ptr<Impl> impl_;
 };

@@ -9,6 +9,7 @@ packages="
   libxxhash-dev libzstd-dev libsodium-dev libfmt-dev libspdlog-dev
   libboost1.81-dev libicu-dev libcli11-dev libtomlplusplus-dev nlohmann-json3-dev
   prometheus-cpp-dev libcpp-httplib-dev libcurl4-openssl-dev libgoogle-perftools-dev
+  libssl-dev libcjose-dev libjansson-dev
   libgtest-dev libgmock-dev
   $*
 "

@@ -4,15 +4,19 @@
 #include <prometheus/gauge.h>
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
+#include "coordination/backends/store_access.h"
 #include "coordination/protocol/codec.h"
 #include "coordination/store/store_machine.h"
 #include "core/io/clock.h"
 #include "core/io/directories.h"
 #include "core/io/files.h"
 #include "core/io/log.h"
+#include "core/net/zmtp_router.h"
 #include "core/os/rocks_store.h"
+#include "core/tls/tls.h"
 
 namespace homeport::coordination {
 namespace {
@@ -27,7 +31,7 @@ using core::SteadyNow;
 constexpr int kTakenPerTurn = 1000;
 constexpr uint64_t kTakenBytesPerTurn = 8 << 20;
 // Answers that wait for one client to read them; the next are dropped, and asked for again.
-constexpr int kAnswersQueuedMax = 64;
+constexpr uint64_t kAnswersQueuedBytesMax = 16 << 20;
 constexpr uint64_t kMemtableBytes = 8 << 20;
 constexpr Duration kShowEvery = std::chrono::seconds(1);
 constexpr Duration kStopLookedAtEvery = std::chrono::milliseconds(50);
@@ -42,7 +46,7 @@ class CoordinationServerImpl final : public CoordinationServer {
                          std::unique_ptr<core::DirectoryLock> lock,
                          std::unique_ptr<core::RocksStore> store,
                          std::unique_ptr<StoreMachine> machine,
-                         std::unique_ptr<core::RouterSocket> socket)
+                         std::unique_ptr<core::ZmtpRouter> socket)
       : options_(std::move(options)),
         lock_(std::move(lock)),
         store_(std::move(store)),
@@ -101,8 +105,9 @@ class CoordinationServerImpl final : public CoordinationServer {
     RETURN_IF_ERROR(store_->Write(output.batch));
     for (StoreMachine::Reply& reply : output.replies) {
       socket_->Send(reply.to.peer,
-                    {core::SharedBytes(EncodeAnswer({reply.to.number, std::move(reply.answer)}))});
+                    {core::SharedBytes(EncodeAnswer({reply.to.number, std::move(reply.answer)}))}, kAnswersQueuedBytesMax);
     }
+    socket_->Flush();
     return {};
   }
 
@@ -121,14 +126,40 @@ class CoordinationServerImpl final : public CoordinationServer {
                                           options_.cluster, request->cluster))});
       return;
     }
+    const core::CallerPtr& caller = socket_->caller();
+    const bool is_known = caller != nullptr && caller->identity;
+    const Status allowed = is_known ? CheckAccess(region_, *caller->identity, request->request) : Status();
+    if (!allowed.ok()) {
+      security_.Refuse(core::Refusal::kForbidden, *caller, DescribeRequest(request->request),
+                       allowed.message());
+      output->replies.push_back({{peer, request->number}, allowed});
+      return;
+    }
+    const size_t replies_before = output->replies.size();
     machine_->Step(SteadyNow(), {peer, request->number}, request->request, output);
+    if (!is_known || !caller->identity->IsAtLeast(core::Role::kViewer) || !IsWrite(request->request)) {
+      return;
+    }
+    std::string outcome = "OK";
+    for (const StoreMachine::Reply& reply : std::span(output->replies).subspan(replies_before)) {
+      if (reply.to.peer != peer || reply.to.number != request->number) continue;
+      if (const auto* failed = std::get_if<Status>(&reply.answer)) outcome = failed->ToString();
+      const auto* compared = std::get_if<Compared>(&reply.answer);
+      if (compared != nullptr && !compared->done) outcome = "not done: the rows had changed";
+    }
+    security_.Record({caller->Who(), caller->address, DescribeRequest(request->request), outcome,
+                      std::nullopt, true});
   }
 
   const CoordinationServerOptions options_;
+  const core::Security security_ = core::ProcessSecurity();
+  // The region whose store this is, by its certificate. It is empty for the global store.
+  const std::string region_ =
+      security_.tls ? security_.tls->identity().value_or(core::PeerIdentity()).region : "";
   const std::unique_ptr<core::DirectoryLock> lock_;
   const std::unique_ptr<core::RocksStore> store_;
   const std::unique_ptr<StoreMachine> machine_;
-  const std::unique_ptr<core::RouterSocket> socket_;
+  const std::unique_ptr<core::ZmtpRouter> socket_;
   Instant show_at_;
 };
 
@@ -147,7 +178,7 @@ Status FormatCoordination(const std::string& dir, const std::string& cluster) {
 }
 
 Result<std::unique_ptr<CoordinationServer>> CoordinationServer::Open(
-    core::Context& context, const CoordinationServerOptions& options) {
+    core::Context&, const CoordinationServerOptions& options) {
   ASSIGN_OR_RETURN(const auto file, core::FindAnyFile(options.dir + "/store"));
   if (!file) {
     return Status::Unavailable(fmt::format(
@@ -164,8 +195,7 @@ Result<std::unique_ptr<CoordinationServer>> CoordinationServer::Open(
     return Status(machine.status().code(),
                   fmt::format("{}: {}", options.dir, machine.status().message()));
   }
-  ASSIGN_OR_RETURN(auto socket, core::RouterSocket::Bind(context, options.endpoint,
-                                                         kRequestFrameBytesMax, kAnswersQueuedMax));
+  ASSIGN_OR_RETURN(auto socket, core::ZmtpRouter::Listen({.endpoint = options.endpoint, .message_bytes_max = kRequestFrameBytesMax, .turn_bytes = kRequestFrameBytesMax, .spares_descriptors = false}));
   core::LogInfo("coordinator_started",
                 {{"dir", options.dir},
                  {"endpoint", socket->endpoint()},

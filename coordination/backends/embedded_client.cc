@@ -9,6 +9,7 @@
 #include "coordination/backends/call_queue.h"
 #include "coordination/protocol/codec.h"
 #include "core/io/log.h"
+#include "core/tls/tls.h"
 #include "core/version.h"
 
 namespace homeport::coordination {
@@ -64,7 +65,7 @@ class EmbeddedClient final : public QueuedClient {
       const auto number = it->first;
       auto& pending = it->second;  // Clang 14 cannot capture a structured binding.
       if (pending.call.until <= now) {
-        queue_.PutAnswer(number, NoAnswer(pending.sent && IsWrite(pending.call.request)));
+        queue_.PutAnswer(number, NoAnswer(pending.sent && IsWrite(pending.call.request), TlsFailure()));
         it = pending_.erase(it);
         continue;
       }
@@ -76,6 +77,11 @@ class EmbeddedClient final : public QueuedClient {
       ++it;
     }
     return std::max(wait, Duration(0));
+  }
+
+  std::string TlsFailure() const {
+    const std::shared_ptr<core::Tls> tls = socket_->context().tls();
+    return tls != nullptr ? tls->FailureAt(endpoint_) : "";
   }
 
   void Send(Instant now, uint64_t number, Pending* pending) {
@@ -123,7 +129,7 @@ core::Result<std::unique_ptr<CoordinationClient>> OpenEmbedded(core::Context& co
                                                                const std::string& cluster,
                                                                const std::string& endpoint) {
   ASSIGN_OR_RETURN(auto socket, core::DealerSocket::Connect(context, endpoint, kFrameBytesMax,
-                                                            core::WhenDown::kDrop));
+                                                            core::WhenDown::kDrop, "", nullptr, {core::ExpectedPeer::Kind::kCoordinator}));
   return std::unique_ptr<CoordinationClient>(
       std::make_unique<EmbeddedClient>(cluster, endpoint, std::move(socket)));
 }

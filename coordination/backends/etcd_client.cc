@@ -11,11 +11,13 @@
 
 #include "coordination/backends/call_queue.h"
 #include "coordination/backends/etcd_json.h"
+#include "coordination/backends/etcd_login.h"
 #include "coordination/backends/etcd_members.h"
 #include "coordination/backends/http_transfers.h"
 #include "coordination/protocol/settler.h"
 #include "core/check.h"
 #include "core/format.h"
+#include "core/io/files.h"
 
 namespace homeport::coordination {
 namespace {
@@ -28,13 +30,14 @@ using core::SteadyNow;
 // An endpoint that has not answered by then is passed over, for what may be asked twice; and for a
 // watch that it has not begun.
 constexpr Duration kAnotherAfter = std::chrono::seconds(2);
+constexpr Duration kLookAtLoginEvery = std::chrono::milliseconds(50);
 // A member that has not told its status by then is reported as down.
 constexpr Duration kMemberStatusWithin = std::chrono::seconds(1);
 
 class EtcdClient final : public QueuedClient {
  public:
-  EtcdClient(const std::string& cluster, std::vector<std::string> endpoints)
-      : json_(cluster), endpoints_(std::move(endpoints)), members_(endpoints_.size()) {
+  EtcdClient(const std::string& cluster, std::vector<std::string> endpoints, const core::EtcdAccess& access)
+      : json_(cluster), endpoints_(std::move(endpoints)), access_(access), login_(access), members_(endpoints_.size()) {
     thread_ = std::thread([this] { Run(); });
   }
   ~EtcdClient() override {
@@ -62,13 +65,19 @@ class EtcdClient final : public QueuedClient {
   };
 
   void Run() {
-    HttpTransfers transfers;
+    HttpTransfers transfers(access_);
     while (!stop_) {
       for (Call& call : queue_.TakeCalls()) Add(std::move(call));
       const Duration wait = Look(transfers, SteadyNow());
       transfers.Wait(queue_.store_fd(), wait);
       ReadWatches(transfers);
-      for (auto& [id, end] : transfers.TakeEnded()) OnEnd(id, std::move(end));
+      for (auto& [id, end] : transfers.TakeEnded()) {
+        if (!login_.OnEnd(SteadyNow(), id, end, &transfers, &failure_)) {
+          OnEnd(id, std::move(end));
+        } else if (!failure_.empty()) {
+          members_.Failed(members_.current());
+        }
+      }
     }
   }
 
@@ -87,7 +96,10 @@ class EtcdClient final : public QueuedClient {
   // Begins and ends what is due. How long there is nothing to do.
   Duration Look(HttpTransfers& transfers, Instant now) {
     Instant next = now + std::chrono::seconds(1);
-    if (!pending_.empty()) next = std::min(next, Probe(transfers, now).value_or(next));
+    const bool is_logged_in =
+        !pending_.empty() && login_.Prepare(now, endpoints_[members_.current()], &transfers);
+    if (is_logged_in) next = std::min(next, Probe(transfers, now).value_or(next));
+    if (!pending_.empty() && !is_logged_in) next = now + kLookAtLoginEvery;
     std::vector<uint64_t> over;
     for (auto& [number, pending] : pending_) {
       if (pending.call.until <= now || (pending.watches && pending.idle_at <= now)) {
@@ -107,7 +119,7 @@ class EtcdClient final : public QueuedClient {
           continue;
         }
       }
-      const bool may_begin = !is_write || members_.IsTrusted(now, members_.current());
+      const bool may_begin = is_logged_in && (!is_write || members_.IsTrusted(now, members_.current()));
       if (pending.transfer == 0 && may_begin && pending.again_at <= now) {
         BeginCall(transfers, now, &pending);
       }
@@ -126,7 +138,7 @@ class EtcdClient final : public QueuedClient {
         Finish(number, Changes{{}, watch->from});
       } else {
         const bool perhaps = pending.perhaps_sent || unanswered;
-        Finish(number, NoAnswer(perhaps && IsWrite(pending.call.request)));
+        Finish(number, NoAnswer(perhaps && IsWrite(pending.call.request), failure_));
       }
     }
     return std::max(next - now, Duration(std::chrono::milliseconds(1)));
@@ -184,6 +196,8 @@ class EtcdClient final : public QueuedClient {
 
   void OnEnd(HttpTransfers::Id id, HttpEnd end) {
     const bool responded = end.code != 0 && end.code < 500;
+    failure_ = end.code == 200 ? "" : ReasonOf(end);
+    const bool is_rejected = login_.TakeRejection(end.body);
     if (const auto probe = probes_.extract(id)) {
       return members_.ProbeEnded(SteadyNow(), probe.mapped(), responded);
     }
@@ -193,6 +207,7 @@ class EtcdClient final : public QueuedClient {
     auto& [number, pending] = *it;
     pending.transfer = 0;
     if (responded && !AsksOneMember(pending)) members_.Heard(SteadyNow(), pending.endpoint);
+    if (is_rejected) return;  // It begins again after the next login.
     const Request& request = pending.call.request;
     if (std::holds_alternative<AskStatus>(request)) return OnStatus(number, &pending, end);
     if (const auto* watch = std::get_if<Watch>(&request)) {
@@ -204,7 +219,7 @@ class EtcdClient final : public QueuedClient {
     pending.perhaps_sent = pending.perhaps_sent || end.sent;
     if (end.sent && !IsRepeatable(request)) {
       Pass(pending);
-      return Finish(number, NoAnswer(true));
+      return Finish(number, NoAnswer(true, failure_));
     }
     AnotherTime(&pending);
   }
@@ -257,6 +272,11 @@ class EtcdClient final : public QueuedClient {
     for (auto& [number, pending] : pending_) {
       if (pending.transfer == 0 || !std::holds_alternative<Watch>(pending.call.request)) continue;
       for (const std::string& line : transfers.TakeLines(pending.transfer)) {
+        if (login_.TakeRejection(line)) {
+          transfers.Drop(std::exchange(pending.transfer, 0));
+          pending.watches = false;
+          break;
+        }
         auto answer = json_.DecodeLine(line);
         if (!answer) {
           pending.watches = true;
@@ -278,6 +298,9 @@ class EtcdClient final : public QueuedClient {
 
   const EtcdJson json_;
   const std::vector<std::string> endpoints_;
+  const core::EtcdAccess access_;
+  EtcdLogin login_;
+  std::string failure_;  // Why the last request failed. It is empty if that one succeeded.
   EtcdMembers members_;
   std::map<HttpTransfers::Id, size_t> probes_;  // The member that each probe in flight went to.
   std::map<uint64_t, Pending> pending_;
@@ -289,13 +312,23 @@ class EtcdClient final : public QueuedClient {
 
 core::Result<std::unique_ptr<CoordinationClient>> OpenEtcd(const std::string& cluster,
                                                            std::vector<std::string> endpoints) {
+  return OpenEtcd(cluster, std::move(endpoints), {});
+}
+
+core::Result<std::unique_ptr<CoordinationClient>> OpenEtcd(const std::string& cluster,
+                                                           std::vector<std::string> endpoints,
+                                                           const core::EtcdAccess& access) {
+  for (const std::string* file :
+       {&access.ca_file, &access.cert_file, &access.key_file, &access.password_file}) {
+    if (!file->empty()) RETURN_IF_ERROR(core::ReadFile(*file).status());
+  }
   if (endpoints.empty()) return Status::BadRequest("an etcd has at least one endpoint");
   for (const std::string& endpoint : endpoints) {
     if (endpoint.starts_with("http://") || endpoint.starts_with("https://")) continue;
     return Status::BadRequest("an etcd's endpoint is like http://127.0.0.1:2379, not " + endpoint);
   }
   return std::unique_ptr<CoordinationClient>(
-      std::make_unique<EtcdClient>(cluster, std::move(endpoints)));
+      std::make_unique<EtcdClient>(cluster, std::move(endpoints), access));
 }
 
 }  // namespace homeport::coordination

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "coordination/protocol/coordination_store.h"
+#include "core/config/security_config.h"
 
 namespace homeport::coordination {
 
@@ -17,5 +18,9 @@ namespace homeport::coordination {
 // what the system trusts.
 core::Result<std::unique_ptr<CoordinationClient>> OpenEtcd(const std::string& cluster,
                                                            std::vector<std::string> endpoints);
+// With a CA of its own, a client certificate or a user. Returns kIo if a file cannot be read.
+core::Result<std::unique_ptr<CoordinationClient>> OpenEtcd(const std::string& cluster,
+                                                           std::vector<std::string> endpoints,
+                                                           const core::EtcdAccess& access);
 
 }  // namespace homeport::coordination

@@ -3,6 +3,7 @@
 #include <curl/curl.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "core/check.h"
@@ -27,6 +28,7 @@ struct HttpTransfers::Transfer {
   curl_slist* headers = nullptr;
   std::string body;
   std::string answer;
+  std::array<char, CURL_ERROR_SIZE> error{};
   bool too_long = false;
   bool* has_come = nullptr;
 
@@ -46,7 +48,7 @@ struct HttpTransfers::Transfer {
   }
 };
 
-HttpTransfers::HttpTransfers() {
+HttpTransfers::HttpTransfers(core::EtcdAccess access) : access_(std::move(access)) {
   static const CURLcode kReady = curl_global_init(CURL_GLOBAL_DEFAULT);
   CHECK(kReady == CURLE_OK, "libcurl begins", curl_easy_strerror(kReady));
   multi_ = curl_multi_init();
@@ -71,6 +73,20 @@ HttpTransfers::Id HttpTransfers::Begin(const std::string& url, std::string body,
                              "Grpc-Metadata-hasleader: true"}) {
     transfer->headers = curl_slist_append(transfer->headers, header);
   }
+  if (!authorization_.empty()) {
+    transfer->headers =
+        curl_slist_append(transfer->headers, ("Authorization: " + authorization_).c_str());
+  }
+  if (!access_.ca_file.empty()) {
+    curl_easy_setopt(easy, CURLOPT_CAINFO, access_.ca_file.c_str());
+    curl_easy_setopt(easy, CURLOPT_CAPATH, nullptr);
+    curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
+  }
+  if (!access_.cert_file.empty()) {
+    curl_easy_setopt(easy, CURLOPT_SSLCERT, access_.cert_file.c_str());
+    curl_easy_setopt(easy, CURLOPT_SSLKEY, access_.key_file.c_str());
+  }
+  curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, transfer->error.data());
   curl_easy_setopt(easy, CURLOPT_URL, url.c_str());
   curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt(easy, CURLOPT_HTTPHEADER, transfer->headers);
@@ -153,7 +169,7 @@ std::vector<std::pair<HttpTransfers::Id, HttpEnd>> HttpTransfers::TakeEnded() {
     } else {
       curl_off_t connected = 0;
       curl_easy_getinfo(message->easy_handle, CURLINFO_PRETRANSFER_TIME_T, &connected);
-      end.why = curl_easy_strerror(result);
+      end.why = transfer->error[0] != 0 ? transfer->error.data() : curl_easy_strerror(result);
       end.sent = connected > 0;
       if (result == CURLE_OPERATION_TIMEDOUT && end.sent) timed_out_at_ = core::SteadyNow();
     }

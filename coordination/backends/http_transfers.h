@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/config/security_config.h"
 #include "core/status.h"
 #include "core/time.h"
 
@@ -30,10 +31,15 @@ enum class HttpRepeat : uint8_t {
 class HttpTransfers {
  public:
   using Id = uint64_t;
-  HttpTransfers();
+  // Only the files for TLS are used of `access`. They are read for each new connection.
+  explicit HttpTransfers(core::EtcdAccess access);
+  HttpTransfers() : HttpTransfers(core::EtcdAccess()) {}
   ~HttpTransfers();
   HttpTransfers(const HttpTransfers&) = delete;
   HttpTransfers& operator=(const HttpTransfers&) = delete;
+
+  // Later requests carry this header, unless it is empty.
+  void set_authorization(std::string value) { authorization_ = std::move(value); }
 
   // POSTs JSON. Ends, by what TakeEnded says, after `timeout` at the latest.
   Id Begin(const std::string& url, std::string body, core::Duration timeout, HttpRepeat repeat);
@@ -49,6 +55,8 @@ class HttpTransfers {
   struct Transfer;
   size_t Perform();
 
+  const core::EtcdAccess access_;
+  std::string authorization_;
   void* multi_;
   Id last_ = 0;
   std::optional<core::Instant> timed_out_at_;  // When a request last went unanswered.

@@ -94,6 +94,11 @@ Status Check(const AskStatus&) {
 
 }  // namespace
 
+core::Status NoAnswer(bool perhaps_written, const std::string& reason) {
+  const core::Status status = NoAnswer(perhaps_written);
+  return {status.code(), reason.empty() ? status.message() : status.message() + " (" + reason + ")"};
+}
+
 bool IsKey(std::string_view text) {
   return !text.empty() && IsKeyText(text);
 }

@@ -173,6 +173,8 @@ inline bool IsUnknown(const core::Status& status) {
 
 // What a call ends with that has no answer in time.
 core::Status NoAnswer(bool perhaps_written);
+// The same, with the last reason that the connection gave, if that is not empty.
+core::Status NoAnswer(bool perhaps_written, const std::string& reason);
 
 // kBadRequest or kTooLarge when it is beyond the limits: what every store checks first.
 core::Status CheckRequest(const Request& request);

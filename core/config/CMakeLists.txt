@@ -1,1 +1,1 @@
-homeport_folder(USES core LINK PkgConfig::TOMLPP PkgConfig::XXHASH ${CMAKE_DL_LIBS})
+homeport_folder(USES core/security LINK PkgConfig::TOMLPP PkgConfig::XXHASH ${CMAKE_DL_LIBS})

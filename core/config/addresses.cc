@@ -98,6 +98,11 @@ std::string JoinHostPort(const HostAndPort& where) {
   return fmt::format("[{}]:{}", where.host, where.port);
 }
 
+bool IsLoopbackHost(std::string_view host) {
+  const bool is_numeric = host.find_first_not_of("0123456789.") == std::string_view::npos;
+  return host == "localhost" || host == "::1" || (is_numeric && host.starts_with("127."));
+}
+
 bool IsWildcardHost(std::string_view host) {
   return host == "*" || host.find_first_not_of("0.:") == std::string_view::npos;
 }

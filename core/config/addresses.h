@@ -24,6 +24,9 @@ std::string JoinHostPort(const HostAndPort& where);
 // Returns whether the host stands for all addresses of a machine, so that nobody can connect to it.
 bool IsWildcardHost(std::string_view host);
 
+// Returns whether only this machine can connect to the host.
+bool IsLoopbackHost(std::string_view host);
+
 // Returns whether `text` is "http://" or "https://", a host that is no wildcard, an optional port
 // and an optional path.
 bool IsPublicUrl(std::string_view text);

@@ -15,6 +15,7 @@
 #include "core/config/addresses.h"
 #include "core/config/names_config.h"
 #include "core/config/nodes_config.h"
+#include "core/config/security_keys.h"
 #include "core/config/table_reader.h"
 #include "core/config/uniqueness.h"
 
@@ -356,6 +357,7 @@ Result<CoordinationConfig> ReadCoordination(const toml::table& table, const std:
         "endpoints", 1, kCoordinationEndpointsMax,
         fmt::format("1 to {} strings like \"http://127.0.0.1:2379\"", kCoordinationEndpointsMax),
         IsHttpUrl);
+    config.etcd = TakeEtcdAccess(&reader, file);
     RETURN_IF_ERROR(reader.Finish());
     // Each incarnation has a record of its own, so regions may share an etcd with one another.
     Uniqueness beside_others = *uniqueness;
@@ -443,6 +445,7 @@ Result<ClusterConfig> ReadCluster(const toml::table& table, const std::string& f
   } else {
     reader.Fail("api_origins", kOriginsExpected, origins.status().message());
   }
+  const toml::table* auth = TakeSecurityKeys(&reader, &config.security);
   const toml::table* coordination =
       reader.Has("coordination") ? reader.Table("coordination", "a table [coordination]") : nullptr;
   const toml::table* names =
@@ -455,6 +458,9 @@ Result<ClusterConfig> ReadCluster(const toml::table& table, const std::string& f
   }
   RETURN_IF_ERROR(reader.Finish());
 
+  if (auth != nullptr) {
+    ASSIGN_OR_RETURN(config.security.auth, ReadAuth(*auth, file));
+  }
   if (names != nullptr) {
     ASSIGN_OR_RETURN(config.messaging.handles, ReadNames(*names, file));
   }
@@ -491,6 +497,7 @@ std::string FormatCoordination(const CoordinationConfig& config, std::string_vie
                                  Quoted(KindName(config.kind)), endpoints);
   if (!config.http.empty()) text += fmt::format("http = {}\n", Quoted(config.http));
   text += FormatIfSet("listen", config.listen) + FormatIfSet("http_listen", config.http_listen);
+  text += FormatEtcdAccess(config.etcd);
   if (config.fence != Fence::kOperator) {
     text += fmt::format("fence = {}\nlease_seconds = {}\n", Quoted(FenceName(config.fence)),
                         config.lease_seconds);
@@ -541,6 +548,11 @@ const RegionConfig* ClusterConfig::FindRegion(Incarnation incarnation) const {
   return nullptr;
 }
 
+std::string ClusterConfig::PathOf(const std::string& path) const {
+  if (path.empty()) return path;
+  return (std::filesystem::absolute(file).parent_path() / path).lexically_normal().string();
+}
+
 std::string ClusterConfig::SeenFrom(std::string_view from, const std::string& endpoint) const {
   for (const PathConfig& path : paths) {
     if (path.from == from && path.to == endpoint) return path.via;
@@ -555,7 +567,7 @@ Result<ClusterConfig> ParseClusterConfig(const std::string& text, const std::str
 
 std::string FormatClusterConfig(const ClusterConfig& config) {
   std::string text = fmt::format(
-      "# A Homeport cluster. Every process reads this file. `cluster`, `shards` and `secret` never "
+      "# A Homeport cluster. Every process reads this file. `cluster` and `shards` never "
       "change.\n"
       "cluster = {}\nshards = {}\nsecret = {}\ndata = {}\n",
       Quoted(config.cluster), config.shards, Quoted(config.secret), Quoted(config.data));
@@ -592,6 +604,7 @@ std::string FormatClusterConfig(const ClusterConfig& config) {
   if (!config.api_origins.empty()) {
     text += fmt::format("api_origins = {}\n", Quoted(config.api_origins));
   }
+  text += FormatSecurityKeys(config.security) + FormatAuth(config.security.auth);
   text += FormatNames(config.messaging.handles);
   text += FormatCoordination(config.coordination, "coordination");
   for (const RegionConfig& region : config.regions) {

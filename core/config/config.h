@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/config/options.h"
+#include "core/config/security_config.h"
 #include "core/ids.h"
 #include "core/status.h"
 
@@ -51,6 +52,7 @@ struct CoordinationConfig {
   // Embedded only: the addresses to listen on, if they differ from `endpoints` and `http`.
   std::string listen = {};
   std::string http_listen = {};
+  EtcdAccess etcd = {};
 
   const std::string& ListenEndpoint() const { return listen.empty() ? endpoints.at(0) : listen; }
   const std::string& ListenHttp() const { return http_listen.empty() ? http : http_listen; }
@@ -157,7 +159,10 @@ struct ClusterConfig {
   CoordinationConfig coordination;
   // Of which sites' pages may use an `api`, with commas: "https://chat.example". "*": of all.
   std::string api_origins;
+  SecurityConfig security = {};
 
+  // Resolves a path that may be relative to the configuration file. An empty path stays empty.
+  std::string PathOf(const std::string& path) const;
   std::string DirectoryOf(const RegionConfig& region) const {
     return data + '/' + region.DirectoryName();
   }

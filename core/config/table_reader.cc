@@ -107,6 +107,14 @@ bool TableReader::Has(std::string_view key) {
   return table_.contains(key);
 }
 
+bool TableReader::Flag(std::string_view key) {
+  constexpr std::string_view kExpected = "true or false";
+  const toml::node* node = Take(key, kExpected);
+  if (node == nullptr) return false;
+  if (!node->is_boolean()) Fail(key, kExpected, KindOf(*node));
+  return node->value_or(false);
+}
+
 int64_t TableReader::Integer(std::string_view key, int64_t min, int64_t max,
                              std::string_view expected) {
   const toml::node* node = Take(key, expected);

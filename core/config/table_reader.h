@@ -29,6 +29,7 @@ class TableReader {
   std::string Secret(std::string_view key, std::string_view expected,
                      bool (*good)(std::string_view));
   int64_t Integer(std::string_view key, int64_t min, int64_t max, std::string_view expected);
+  bool Flag(std::string_view key);
   // The strings of an array: between min and max of them.
   std::vector<std::string> Texts(std::string_view key, size_t min, size_t max,
                                  std::string_view expected, bool (*good)(std::string_view));

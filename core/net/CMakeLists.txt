@@ -1,1 +1,1 @@
-homeport_folder(USES core/io LINK PkgConfig::ZMQ)
+homeport_folder(USES core/tls LINK PkgConfig::ZMQ)

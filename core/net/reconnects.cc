@@ -9,10 +9,14 @@
 #include <string>
 
 #include "core/check.h"
+#include "core/net/threaded_dealer.h"
 
 namespace homeport::core {
 
 std::unique_ptr<Reconnects> Reconnects::Watch(Context&, const DealerSocket& socket) {
+  if (socket.threaded() != nullptr) {
+    return std::unique_ptr<Reconnects>(new Reconnects(socket.threaded()));
+  }
   static std::atomic<uint64_t> next = 0;
   const std::string endpoint = fmt::format("inproc://reconnects-{}", next++);
   CHECK(zmq_socket_monitor(socket.raw(), endpoint.c_str(),
@@ -27,7 +31,11 @@ std::unique_ptr<Reconnects> Reconnects::Watch(Context&, const DealerSocket& sock
   return std::unique_ptr<Reconnects>(new Reconnects(socket.raw(), raw));
 }
 
+Reconnects::Reconnects(ThreadedDealer* threaded)
+    : threaded_(threaded), pollable_{nullptr, threaded->events_fd()} {}
+
 Reconnects::~Reconnects() {
+  if (threaded_ != nullptr) return;
   zmq_socket_monitor(watched_, nullptr, 0);
   zmq_close(raw_);
 }
@@ -35,6 +43,12 @@ Reconnects::~Reconnects() {
 bool Reconnects::Take() {
   if (!pollable_.worth_asking()) return false;
   pollable_.may_have = false;
+  if (threaded_ != nullptr) {
+    const ThreadedDealer::Events events = threaded_->TakeEvents();
+    lost_ |= events.has_lost;
+    is_up_ = events.is_up;
+    return events.has_connected;
+  }
   bool any = false;
   // An event is two frames: its kind, in 16 bits, with a value; and an address.
   zmq_msg_t frame;

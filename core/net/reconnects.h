@@ -33,8 +33,10 @@ class Reconnects {
   static int DescriptorOf(void* raw);
   Reconnects(void* watched, void* raw)
       : watched_(watched), raw_(raw), pollable_{raw, DescriptorOf(raw)} {}
-  void* watched_;
-  void* raw_;
+  explicit Reconnects(ThreadedDealer* threaded);
+  ThreadedDealer* threaded_ = nullptr;  // If it is set, the next two are null.
+  void* watched_ = nullptr;
+  void* raw_ = nullptr;
   Pollable pollable_;
   bool lost_ = false;
   bool is_up_ = false;

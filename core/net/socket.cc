@@ -12,6 +12,9 @@
 
 #include "core/net/dealer_connection.h"
 #include "core/net/listen_address.h"
+#include "core/net/threaded_dealer.h"
+#include "core/tls/security.h"
+#include "core/tls/tls.h"
 
 namespace homeport::core {
 namespace {
@@ -21,6 +24,8 @@ namespace {
 constexpr size_t kReceiveCopyBelowBytes = 8192;
 constexpr size_t kSendCopyBelowBytes = 1024;
 constexpr int kLingerMs = 100;
+// Beyond this many unsent bytes, the messages of a dealer with TLS wait in its own queue.
+constexpr uint64_t kEncryptingBytesMax = 4 << 20;
 
 // A zmq_msg_t with its life.
 struct Message {
@@ -192,6 +197,16 @@ Context::Context(int io_threads) : raw_(zmq_ctx_new()) {
   if (MayScheduleAsBatch()) zmq_ctx_set(raw_, ZMQ_THREAD_SCHED_POLICY, SCHED_BATCH);
 }
 
+Context::Context(std::shared_ptr<Tls> tls) : Context() {
+  has_own_tls_ = true;
+  own_tls_ = std::move(tls);
+}
+
+std::shared_ptr<Tls> Context::tls() const {
+  const std::shared_ptr<Tls> tls = has_own_tls_ ? own_tls_ : ProcessSecurity().tls;
+  return tls != nullptr && tls->connects_with_tls() ? tls : nullptr;
+}
+
 Context::~Context() {
   while (zmq_ctx_term(raw_) != 0 && zmq_errno() == EINTR) {
   }
@@ -253,7 +268,21 @@ bool RouterSocket::Send(const PeerId& peer, Frames frames) {
 
 Result<std::unique_ptr<DealerSocket>> DealerSocket::Connect(
     Context& context, const std::string& endpoint, uint64_t frame_bytes_max, WhenDown when_down,
-    const PeerId& identity, const std::function<void(DealerSocket&)>& prepare) {
+    const PeerId& identity, const std::function<void(DealerSocket&)>& prepare,
+    const ExpectedPeer& expected) {
+  if (const std::shared_ptr<Tls> tls = context.tls()) {
+    // The frames of a message hold one frame's worth of bodies, and a head that describes them.
+    const ZmtpDealersOptions options = {.message_bytes_max = 2 * frame_bytes_max,
+                                        .frames_max = kFramesMax,
+                                        .queued_bytes_max = kEncryptingBytesMax,
+                                        .tls = tls,
+                                        .identity = identity};
+    std::unique_ptr<DealerSocket> socket(
+        new DealerSocket(context, std::make_unique<ThreadedDealer>(options, when_down)));
+    if (prepare) prepare(*socket);
+    RETURN_IF_ERROR(socket->threaded_->Begin(endpoint, expected));
+    return socket;
+  }
   std::unique_ptr<DealerSocket> socket(
       new DealerSocket(std::make_unique<DealerConnection>(context, endpoint)));
   void* raw = socket->raw_;
@@ -282,18 +311,26 @@ Result<std::unique_ptr<DealerSocket>> DealerSocket::Connect(
 
 DealerSocket::DealerSocket(std::unique_ptr<DealerConnection> connection)
     : connection_(std::move(connection)),
-      raw_(NewSocket(connection_->context(), ZMQ_DEALER)),
+      context_(connection_->context()),
+      raw_(NewSocket(context_, ZMQ_DEALER)),
       pollable_{raw_, DescriptorOf(raw_)} {}
 
+DealerSocket::DealerSocket(Context& context, std::unique_ptr<ThreadedDealer> threaded)
+    : threaded_(std::move(threaded)),
+      context_(context),
+      raw_(nullptr),
+      pollable_{nullptr, threaded_->messages_fd()} {}
+
 Context& DealerSocket::context() const {
-  return connection_->context();
+  return context_;
 }
 
 DealerSocket::~DealerSocket() {
-  zmq_close(raw_);
+  if (raw_ != nullptr) zmq_close(raw_);
 }
 
 bool DealerSocket::Receive(Frames* frames) {
+  if (threaded_ != nullptr) return pollable_.may_have = threaded_->Receive(frames);
   while (pollable_.worth_asking()) {
     frames->clear();
     auto first = std::make_unique<Message>();
@@ -310,6 +347,11 @@ bool DealerSocket::Receive(Frames* frames) {
 
 bool DealerSocket::Send(Frames frames) {
   CheckFrameCount(frames);
+  if (threaded_ != nullptr) {
+    const bool is_taken = threaded_->Send(std::move(frames));
+    if (!is_taken) ++dropped_;
+    return is_taken;
+  }
   pollable_.may_have = true;
   connection_->BeforeSend();
   const bool sent = SendFrames(raw_, std::move(frames), false);

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "core/bytes.h"
+#include "core/security/identity.h"
 #include "core/status.h"
 
 namespace homeport::core {
@@ -31,16 +32,25 @@ inline constexpr size_t kFramesMax = 4097;
 // Well above every credit window: what is lost at this mark is lost by a peer that stopped reading.
 inline constexpr int kQueuedMessagesMax = 100000;
 
+class Tls;
+
 class Context {
  public:
+  // Its dealers use the process's TLS, if that has any (core/tls/security.h).
   explicit Context(int io_threads = 1);
+  // Its dealers use `tls`. Null means clear text.
+  explicit Context(std::shared_ptr<Tls> tls);
   ~Context();
   Context(const Context&) = delete;
   Context& operator=(const Context&) = delete;
   void* raw() const { return raw_; }
+  // Returns null if its dealers connect in clear text.
+  std::shared_ptr<Tls> tls() const;
 
  private:
   void* raw_;
+  bool has_own_tls_ = false;
+  std::shared_ptr<Tls> own_tls_;
 };
 
 // What a Poller and a socket know of each other. To ask ZeroMQ whether there is a message costs two
@@ -54,6 +64,7 @@ struct Pollable {
   bool worth_asking() const { return !polled || has_loop || may_have; }
 };
 
+// It has no TLS. The servers of a cluster use ZmtpRouter instead.
 class RouterSocket {
  public:
   // `endpoint`: "tcp://127.0.0.1:7101", a host name of this machine, or "*"; port 0 for any free
@@ -89,16 +100,18 @@ enum class WhenDown {
 };
 
 class DealerConnection;
+class ThreadedDealer;
 
 class DealerSocket {
  public:
   // Connects in the background and again after every loss, for ever. `identity`: the PeerId that it
   // has at every RouterSocket; empty: one that ZeroMQ chooses for each connection. No two may have
   // the same: the later one takes the other's place. `prepare` is called before it connects.
+  // If the context has TLS, the server's certificate must be as `expected`.
   static Result<std::unique_ptr<DealerSocket>> Connect(
       Context& context, const std::string& endpoint, uint64_t frame_bytes_max,
       WhenDown when_down = WhenDown::kQueue, const PeerId& identity = "",
-      const std::function<void(DealerSocket&)>& prepare = nullptr);
+      const std::function<void(DealerSocket&)>& prepare = nullptr, const ExpectedPeer& expected = {});
   ~DealerSocket();
   DealerSocket(const DealerSocket&) = delete;
   DealerSocket& operator=(const DealerSocket&) = delete;
@@ -107,7 +120,8 @@ class DealerSocket {
   bool Send(Frames frames);
   uint64_t dropped() const { return dropped_; }
   Pollable* pollable() { return &pollable_; }
-  void* raw() const { return raw_; }
+  void* raw() const { return raw_; }  // Null with TLS.
+  ThreadedDealer* threaded() const { return threaded_.get(); }  // Null without TLS.
   // Returns the context that the socket is in, which may be one of its own.
   Context& context() const;
   // For other loops than Poller's: readable when something may have come. It tells of changes only:
@@ -116,7 +130,10 @@ class DealerSocket {
 
  private:
   explicit DealerSocket(std::unique_ptr<DealerConnection> connection);
+  DealerSocket(Context& context, std::unique_ptr<ThreadedDealer> threaded);
   const std::unique_ptr<DealerConnection> connection_;
+  const std::unique_ptr<ThreadedDealer> threaded_;
+  Context& context_;
   void* raw_;
   Pollable pollable_;
   uint64_t dropped_ = 0;

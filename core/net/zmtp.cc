@@ -50,10 +50,10 @@ void AppendProperty(std::string_view name, std::string_view value, std::string* 
   out->append(value);
 }
 
-void AppendReady(std::string_view socket_type, std::string* out) {
+void AppendReady(std::string_view socket_type, std::string_view identity, std::string* out) {
   std::string properties;
   AppendProperty("Socket-Type", socket_type, &properties);
-  AppendProperty("Identity", "", &properties);
+  AppendProperty("Identity", identity, &properties);
   AppendCommand("READY", properties, out);
 }
 
@@ -161,7 +161,7 @@ size_t ZmtpSession::TakeGreeting(std::string_view bytes, std::string* answer) {
   const bool is_open =
       bytes.substr(kMechanism, kMechanismBytes) == ours.substr(kMechanism, kMechanismBytes);
   state_ = is_open ? State::kHandshake : State::kBroken;
-  if (is_open && role_ == Role::kDealer) AppendReady("DEALER", answer);
+  if (is_open && role_ == Role::kDealer) AppendReady("DEALER", announced_, answer);
   return kGreetingBytes;
 }
 
@@ -176,7 +176,7 @@ void ZmtpSession::TakeCommand(std::string_view body, std::string* answer) {
   if (state_ == State::kHandshake) {
     const bool is_good = name == "READY" && ReadMetadata(data);
     state_ = is_good ? State::kReady : State::kBroken;
-    if (is_good && role_ == Role::kRouter) AppendReady("ROUTER", answer);
+    if (is_good && role_ == Role::kRouter) AppendReady("ROUTER", "", answer);
     return;
   }
   // A time to live of 2 bytes, then up to 16 that come back. Other commands are for other sockets.

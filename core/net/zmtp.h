@@ -13,6 +13,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/bytes.h"
@@ -34,6 +35,9 @@ class ZmtpSession {
         frames_max_(frames_max),
         reserves_(reserves),
         role_(role) {}
+
+  // Sets the identity that a dealer announces. It must have fewer than 200 bytes.
+  void Announce(std::string identity) { announced_ = std::move(identity); }
 
   // Takes what came, in any pieces. Adds whole messages to `messages` and what is to be said now to
   // `answer`. False: the connection is to be closed; what was added before holds.
@@ -80,6 +84,7 @@ class ZmtpSession {
   bool peer_is_req_ = false;
   State state_ = State::kGreeting;
   std::string identity_;
+  std::string announced_;
   std::string rest_;      // of what came, the part of a step
   SharedBytes reserved_;  // a frame that has not come whole
   std::span<char> room_;  // what is missing of it

@@ -18,6 +18,8 @@
 #include "core/io/clock.h"
 #include "core/io/socket_address.h"
 #include "core/net/zmtp_tcp.h"
+#include "core/tls/security.h"
+#include "core/tls/tls_session.h"
 
 namespace homeport::core {
 namespace {
@@ -25,6 +27,7 @@ namespace {
 using Link = ZmtpDealers::Link;
 
 constexpr size_t kReadBytes = 16 << 10;
+constexpr size_t kEncryptedReadBytes = 128 << 10;
 constexpr int kEventsPerLook = 64;
 constexpr Duration kResolvedLookedAtEvery = std::chrono::milliseconds(10);
 
@@ -42,6 +45,7 @@ struct Connection {
   const int fd;
   const Instant began;
   ZmtpSession session;
+  std::unique_ptr<TlsSession> tls;  // Null in clear text.
   SendQueue queue;
   Instant heard_at;
   std::optional<Instant> pinged_at;
@@ -62,6 +66,7 @@ struct Peer {
   }
 
   std::string endpoint;
+  ExpectedPeer expected;
   HostAndPort where;
   std::future<Resolved> resolving;
   size_t attempts = 0;  // Successive attempts use the addresses of a name in turn.
@@ -89,12 +94,16 @@ bool KeepAlive(Instant now, Connection& connection) {
 
 struct ZmtpDealers::Impl {
   explicit Impl(ZmtpDealersOptions with)
-      : options(with), events_of(OrDie(::epoll_create1(EPOLL_CLOEXEC), "epoll_create1")) {
+      : options(std::move(with)),
+        tls(options.tls ? *options.tls : ProcessSecurity().tls),
+        events_of(OrDie(::epoll_create1(EPOLL_CLOEXEC), "epoll_create1")) {
     pollable.fd = events_of;
+    if (tls != nullptr && !tls->connects_with_tls()) tls.reset();
+    buffer.resize(tls != nullptr ? kEncryptedReadBytes : kReadBytes);
   }
   ~Impl() {
     for (auto& [link, peer] : peers) {
-      if (peer.is_up()) peer.connection->queue.WriteTo(peer.connection->fd);
+      if (peer.is_up()) peer.connection->queue.WriteTo(peer.connection->fd, peer.connection->tls.get());
     }
     ::close(events_of);
   }
@@ -104,14 +113,17 @@ struct ZmtpDealers::Impl {
   void Close(Peer& peer) const;
   void Look();
   void Read(Link link, Peer& peer);
+  bool Decrypt(Link link, Peer& peer, std::string_view bytes);
+  bool Take(Link link, Connection& connection, std::string_view bytes);
   void Write(Link link, Connection& connection) const;
   bool Watch(int change, Link link, const Connection& connection) const;
 
   const ZmtpDealersOptions options;
+  std::shared_ptr<Tls> tls;  // Null if connections are made in clear text.
   const int events_of;
   Pollable pollable;
   std::map<Link, Peer> peers;
-  std::array<char, kReadBytes> buffer;
+  std::vector<char> buffer;
   std::vector<ZmtpSession::Message> messages;  // while one connection is read
   std::deque<std::pair<Link, Frames>> received;
   bool has_looked = false;  // in this round of Receive
@@ -143,7 +155,14 @@ void ZmtpDealers::Impl::Open(Instant now, Link link, Peer& peer, const SocketAdd
   if (fd < 0) return;  // perhaps one is left the next time
   Connection& connection = peer.connection.emplace(fd, now, options);
   peer.connection_number = ++connections;
-  connection.queue.Add(ZmtpSession::Greeting());
+  connection.session.Announce(options.identity);
+  if (tls != nullptr) {
+    std::string hello;
+    connection.tls = TlsSession::Connect(tls, peer.endpoint, peer.expected, &hello);
+    connection.queue.AddWire(hello);
+  } else {
+    connection.queue.Add(ZmtpSession::Greeting());
+  }
   SetTcpOptions(fd);
   const int failed = ::connect(fd, address.raw(), address.size);
   if ((failed != 0 && errno != EINPROGRESS) || !Watch(EPOLL_CTL_ADD, link, connection)) Close(peer);
@@ -151,6 +170,9 @@ void ZmtpDealers::Impl::Open(Instant now, Link link, Peer& peer, const SocketAdd
 
 void ZmtpDealers::Impl::Close(Peer& peer) const {
   if (!peer.connection.has_value()) return;
+  if (const TlsSession* session = peer.connection->tls.get()) {
+    if (!session->failure().empty()) tls->NoteConnection(peer.endpoint, session->failure());
+  }
   // Closing alone would not do while a child that was just forked has the descriptor, too.
   ::epoll_ctl(events_of, EPOLL_CTL_DEL, peer.connection->fd, nullptr);
   peer.connection.reset();
@@ -174,7 +196,8 @@ void ZmtpDealers::Impl::Look() {
     Peer& peer = peers.at(link);
     if ((event.events & (EPOLLERR | EPOLLHUP)) == 0) {
       peer.connection->is_connected = true;
-      peer.retry_after = kRetryAfter;
+      // A server that refuses our certificate must not be asked for a handshake every 20 ms.
+      if (tls == nullptr || peer.is_up()) peer.retry_after = kRetryAfter;
     }
     if ((event.events & EPOLLOUT) != 0) Write(link, *peer.connection);
     if ((event.events & ~uint32_t{EPOLLOUT}) != 0) Read(link, peer);
@@ -185,28 +208,66 @@ void ZmtpDealers::Impl::Read(Link link, Peer& peer) {
   Connection& connection = *peer.connection;
   for (size_t read = 0; read < options.turn_bytes;) {
     const std::span<char> room = connection.session.room();
-    const std::span<char> into = room.size() > buffer.size() ? room : buffer;
+    const std::span<char> into = tls == nullptr && room.size() > buffer.size() ? room : std::span<char>(buffer);
     const ssize_t got = ::recv(connection.fd, into.data(), into.size(), MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
+    if (got <= 0 && tls != nullptr && connection.is_connected && !connection.tls->is_open()) {
+      tls->NoteConnection(peer.endpoint, "the peer ended the handshake; it may have TLS off");
+    }
     if (got <= 0) return Close(peer);
     const auto size = static_cast<size_t>(got);
     connection.has_received = true;
-    std::string answer;
-    const bool is_good = connection.session.Receive({into.data(), size}, &messages, &answer);
-    for (ZmtpSession::Message& message : messages) received.emplace_back(link, std::move(message));
-    messages.clear();
-    if (!is_good) {
-      ++malformed;
+    const std::string_view bytes(into.data(), size);
+    if (!(tls != nullptr ? Decrypt(link, peer, bytes) : Take(link, connection, bytes))) {
       return Close(peer);
     }
-    if (connection.queue.bytes() < options.queued_bytes_max) connection.queue.Add(answer);
     if (size < into.size()) return;  // that was all
     read += size;
   }
 }
 
+// This and Take return false if the connection must be closed.
+bool ZmtpDealers::Impl::Decrypt(Link link, Peer& peer, std::string_view bytes) {
+  Connection& connection = *peer.connection;
+  const bool was_up = peer.is_up();
+  bool has_greeted = connection.tls->is_open();
+  const auto greet = [&] {
+    if (!std::exchange(has_greeted, true)) connection.queue.Add(ZmtpSession::Greeting());
+  };
+  const auto take = [&](std::string_view plain) {
+    greet();
+    return Take(link, connection, plain);
+  };
+  std::string wire;
+  const bool is_good = connection.tls->Receive(bytes, take, &wire);
+  connection.queue.AddWire(wire);
+  if (!is_good) {
+    connection.queue.WriteTo(connection.fd, connection.tls.get());  // An alert says why.
+    return false;
+  }
+  if (connection.tls->is_open()) greet();
+  if (!was_up && peer.is_up()) {
+    peer.retry_after = kRetryAfter;
+    tls->NoteConnection(peer.endpoint, "");
+  }
+  return true;
+}
+
+bool ZmtpDealers::Impl::Take(Link link, Connection& connection, std::string_view bytes) {
+  std::string answer;
+  const bool is_good = connection.session.Receive(bytes, &messages, &answer);
+  for (ZmtpSession::Message& message : messages) received.emplace_back(link, std::move(message));
+  messages.clear();
+  if (!is_good) {
+    ++malformed;
+  } else if (connection.queue.bytes() < options.queued_bytes_max) {
+    connection.queue.Add(answer);
+  }
+  return is_good;
+}
+
 void ZmtpDealers::Impl::Write(Link link, Connection& connection) const {
-  if (!connection.queue.WriteTo(connection.fd)) {
+  if (!connection.queue.WriteTo(connection.fd, connection.tls.get())) {
     connection.is_deaf = true;
     ::shutdown(connection.fd, SHUT_RDWR);  // Read finds the end
     connection.queue = {};
@@ -218,10 +279,14 @@ void ZmtpDealers::Impl::Write(Link link, Connection& connection) const {
 
 // ---- the sockets
 
-ZmtpDealers::ZmtpDealers(ZmtpDealersOptions options) : impl_(std::make_unique<Impl>(options)) {}
+ZmtpDealers::ZmtpDealers(ZmtpDealersOptions options) : impl_(std::make_unique<Impl>(std::move(options))) {}
 ZmtpDealers::~ZmtpDealers() = default;
 
 Status ZmtpDealers::Connect(Link link, const std::string& endpoint) {
+  return Connect(link, endpoint, {});
+}
+
+Status ZmtpDealers::Connect(Link link, const std::string& endpoint, const ExpectedPeer& expected) {
   const auto known = impl_->peers.find(link);
   if (known != impl_->peers.end() && known->second.endpoint == endpoint) return {};
   Disconnect(link);
@@ -232,6 +297,7 @@ Status ZmtpDealers::Connect(Link link, const std::string& endpoint) {
   }
   Peer& peer = impl_->peers[link];
   peer.endpoint = endpoint;
+  peer.expected = expected;
   peer.where = std::move(*where);
   return {};
 }
@@ -283,19 +349,24 @@ bool ZmtpDealers::Receive(Link* link, Frames* frames) {
 bool ZmtpDealers::Send(Link link, Frames frames) {
   CHECK(!frames.empty() && frames.size() <= kFramesMax, "the receiver would drop it",
         frames.size());
+  if (!HasRoom(link)) return false;
+  impl_->peers.at(link).connection->queue.AddMessage(std::move(frames));
+  return true;
+}
+
+bool ZmtpDealers::HasRoom(Link link) const {
   const auto known = impl_->peers.find(link);
   if (known == impl_->peers.end() || !known->second.is_up()) return false;
-  Connection& connection = *known->second.connection;
-  if (connection.is_deaf || connection.queue.bytes() >= impl_->options.queued_bytes_max) {
-    return false;
-  }
-  connection.queue.AddMessage(std::move(frames));
-  return true;
+  const Connection& connection = *known->second.connection;
+  return !connection.is_deaf && connection.queue.bytes() < impl_->options.queued_bytes_max;
 }
 
 void ZmtpDealers::Flush(Instant now) {
   for (auto& [link, peer] : impl_->peers) {
     if (peer.is_up() && !KeepAlive(now, *peer.connection)) impl_->Close(peer);
+    if (peer.is_up() && impl_->tls != nullptr && !peer.connection->tls->IsStillTrusted()) {
+      impl_->Close(peer);
+    }
     if (peer.due() <= now) {
       impl_->Close(peer);
       if (peer.next_try.has_value()) impl_->Try(now, link, peer);

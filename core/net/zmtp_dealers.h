@@ -18,6 +18,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,9 @@ struct ZmtpDealersOptions {
   size_t frames_max = ZmtpSession::kFramesMax;  // likewise
   uint64_t queued_bytes_max = 1ull << 30;       // of one link, sent and not yet taken
   size_t turn_bytes = 1 << 20;                  // read of one link; then it is another's turn
+  // If it is not set, the process's is used (core/tls/security.h). Null means clear text.
+  std::optional<std::shared_ptr<Tls>> tls = {};
+  PeerId identity = {};  // As in DealerSocket::Connect.
 };
 
 class ZmtpDealers {
@@ -55,6 +59,8 @@ class ZmtpDealers {
   // From now on `link` leads to "tcp://HOST:PORT", again after every loss; a name is looked up each
   // time. If it does already nothing changes. kBadRequest: `endpoint` reads otherwise.
   Status Connect(Link link, const std::string& endpoint);
+  // With TLS, the server's certificate must be as expected.
+  Status Connect(Link link, const std::string& endpoint, const ExpectedPeer& expected);
   // Also drops what came from it and was not received yet.
   void Disconnect(Link link);
   std::vector<Link> links() const;
@@ -68,6 +74,8 @@ class ZmtpDealers {
   // Goes out with the next Flush. False, and dropped: there is no such link, it is not up, or
   // queued_bytes_max wait. REQUIRES: 1 .. kFramesMax frames.
   bool Send(Link link, Frames frames);
+  // Returns whether Send would take a message.
+  bool HasRoom(Link link) const;
   // To be called after each round of Receive and Send, and at NextDeadline().
   void Flush(Instant now);
   Instant NextDeadline() const;  // Instant::max(): all are up

@@ -20,11 +20,13 @@
 #include "core/net/listen_address.h"
 #include "core/net/zmtp.h"
 #include "core/net/zmtp_tcp.h"
+#include "core/tls/tls_session.h"
 
 namespace homeport::core {
 namespace {
 
 constexpr size_t kReadBytes = 16 << 10;
+constexpr size_t kEncryptedReadBytes = 128 << 10;
 constexpr size_t kEventsPerLook = 256;
 constexpr int kAcceptedPerLook = 64;
 constexpr int kAcceptBacklog = 1024;
@@ -32,6 +34,10 @@ constexpr Duration kAcceptAgainAfter = std::chrono::milliseconds(100);
 // Between two looks for messages that do not go on.
 constexpr Duration kSweepEvery = std::chrono::seconds(1);
 constexpr uint64_t kListener = 0;  // connections count from 1
+constexpr uint64_t kHandshakes = UINT64_MAX;
+// A step of a TLS handshake costs about as much as a hundred requests. A crowd that connects at
+// once must not hold up the peers that are connected.
+constexpr int kHandshakeStepsPerLook = 2;
 
 struct Connection {
   Connection(int descriptor, const ZmtpRouterOptions& options)
@@ -39,7 +45,13 @@ struct Connection {
   const int fd;
   PeerId id;  // empty until the handshake is over
   ZmtpSession session;
+  std::unique_ptr<TlsSession> tls;  // Null in clear text.
+  std::shared_ptr<Caller> caller;   // It does not change once the peer has an id.
   SendQueue queue;
+  uint64_t stranger_bytes = 0;
+  bool is_stranger = false;
+  // It has not shown yet whether it uses TLS, or has not finished that handshake.
+  bool is_opening = false;
   Frames envelope;  // Of its last message. Every message to it begins with these frames.
   uint64_t held_bytes = 0;
   Instant held_since{};  // of the message that is not whole
@@ -74,16 +86,23 @@ struct ZmtpRouter::Impl {
         endpoint(std::move(bound)),
         listener(listening),
         events_of(OrDie(::epoll_create1(EPOLL_CLOEXEC), "epoll_create1")),
+        handshakes_of(OrDie(::epoll_create1(EPOLL_CLOEXEC), "epoll_create1")),
+        strangers(options.strangers_max),
         last_id(static_cast<uint32_t>(RandomBits())) {
     pollable.fd = events_of;
     CHECK(Watch(EPOLL_CTL_ADD, listener, kListener, EPOLLIN), "a new epoll takes one", errno);
+    CHECK(Watch(EPOLL_CTL_ADD, handshakes_of, kHandshakes, EPOLLIN), "and another", errno);
+    buffer.resize(options.security.tls != nullptr
+                      ? std::clamp(options.turn_bytes, kReadBytes, kEncryptedReadBytes)
+                      : kReadBytes);
   }
   ~Impl() {
     for (auto& [number, connection] : connections) {
-      connection.queue.WriteTo(connection.fd);
+      connection.queue.WriteTo(connection.fd, connection.tls.get());
       ::close(connection.fd);
     }
     ::close(listener);
+    ::close(handshakes_of);
     ::close(events_of);
   }
 
@@ -92,6 +111,13 @@ struct ZmtpRouter::Impl {
   void Handle(const epoll_event& event);
   void Accept();
   void AcceptLater();
+  bool MakeRoomForStranger();
+  void StepHandshakes();
+  void Open(uint64_t number, Connection& connection);
+  bool Decrypt(uint64_t number, Connection& connection, std::string_view bytes);
+  void Vouch(uint64_t number, Connection& connection);
+  void Refuse(uint64_t number, Refusal reason, std::string why);
+  void CloseDistrusted();
   void Read(uint64_t number, Connection& connection);
   bool Take(uint64_t number, Connection& connection, std::string_view bytes);
   bool Identify(uint64_t number, Connection& connection);
@@ -103,12 +129,15 @@ struct ZmtpRouter::Impl {
   void CloseSlowest(uint64_t spared);
   void Write(uint64_t number, Connection& connection);
   void Close(uint64_t number);
-  bool Watch(int change, int fd, uint64_t number, uint32_t events) const;
+  bool Watch(int change, int fd, uint64_t number, uint32_t events, bool is_opening = false) const;
 
   const ZmtpRouterOptions options;
   const std::string endpoint;
   const int listener;
   const int events_of;
+  const int handshakes_of;  // An epoll of the connections that are opening, inside `events_of`.
+  StrangerList strangers;
+  uint64_t tls_generation = 0;
   Pollable pollable;
   std::unordered_map<uint64_t, Connection> connections;
   std::unordered_map<PeerId, uint64_t> numbers;
@@ -121,10 +150,16 @@ struct ZmtpRouter::Impl {
   std::array<epoll_event, kEventsPerLook> events;  // those from next_event on are to be handled
   size_t next_event = 0;
   size_t event_count = 0;
-  std::array<char, kReadBytes> buffer;
+  std::vector<char> buffer;
   std::vector<ZmtpSession::Message> messages;  // while one connection is read
   std::string answer;                          // the same
-  std::deque<std::pair<PeerId, Frames>> received;
+  struct Received {
+    PeerId peer;
+    Frames frames;
+    CallerPtr caller;
+  };
+  std::deque<Received> received;
+  CallerPtr last_caller;
   std::vector<uint64_t> to_flush;
   uint64_t queued_bytes = 0;
   uint64_t held_bytes = 0;
@@ -146,8 +181,9 @@ bool ZmtpRouter::Impl::Receive(PeerId* peer, Frames* frames) {
     pollable.may_have = pollable.worth_asking() && !(pollable.polled && has_looked) && Look();
     if (!pollable.may_have) return false;
   }
-  *peer = std::move(received.front().first);
-  *frames = std::move(received.front().second);
+  *peer = std::move(received.front().peer);
+  *frames = std::move(received.front().frames);
+  last_caller = std::move(received.front().caller);
   received.pop_front();
   return true;
 }
@@ -162,6 +198,7 @@ bool ZmtpRouter::Impl::Look() {
 void ZmtpRouter::Impl::Handle(const epoll_event& event) {
   const uint64_t number = event.data.u64;
   if (number == kListener) return Accept();
+  if (number == kHandshakes) return StepHandshakes();
   const auto found = connections.find(number);
   if (found == connections.end()) return;  // closed since
   // At once: until it is written the next look would find it again.
@@ -171,7 +208,9 @@ void ZmtpRouter::Impl::Handle(const epoll_event& event) {
 
 void ZmtpRouter::Impl::Accept() {
   for (int i = 0; i < kAcceptedPerLook; ++i) {
-    const int fd = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (!MakeRoomForStranger()) return AcceptLater();
+    SocketAddress address;
+    const int fd = ::accept4(listener, address.raw(), &address.size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0 && errno == EAGAIN) return;
     if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS)) {
       return AcceptLater();
@@ -179,15 +218,87 @@ void ZmtpRouter::Impl::Accept() {
     if (fd < 0) continue;  // it was gone before it was taken
     const uint64_t number = ++last_number;
     const bool is_spared = options.spares_descriptors && IsReservedDescriptor(fd);
-    if (is_spared || !Watch(EPOLL_CTL_ADD, fd, number, EPOLLIN)) {
+    const bool is_opening = options.security.tls != nullptr;
+    if (is_spared || !Watch(EPOLL_CTL_ADD, fd, number, EPOLLIN, is_opening)) {
       ::close(fd);
       return AcceptLater();
     }
     Connection& connection = connections.try_emplace(number, fd, options).first->second;
     handshakes.emplace_back(SteadyNow() + options.handshake_max, number);
-    connection.queue.Add(ZmtpSession::Greeting());
-    queued_bytes += connection.queue.bytes();
-    FlushLater(number, connection);
+    if (options.security.is_on()) {
+      connection.caller = std::make_shared<Caller>();
+      connection.caller->address = JoinHostPort(address.Numeric());
+      connection.is_stranger = true;
+      strangers.Add(number, SteadyNow());
+    }
+    connection.is_opening = is_opening;
+    if (!is_opening) Open(number, connection);
+  }
+}
+
+bool ZmtpRouter::Impl::MakeRoomForStranger() {
+  if (!strangers.full()) return true;
+  const auto oldest = strangers.OldestOver(StrangerList::kEvictedAfter, SteadyNow());
+  if (oldest) Refuse(*oldest, Refusal::kLimit, "too many connections are not authenticated");
+  return oldest.has_value();
+}
+
+void ZmtpRouter::Impl::StepHandshakes() {
+  std::array<epoll_event, kHandshakeStepsPerLook> ready{};
+  const int count = ::epoll_wait(handshakes_of, ready.data(), kHandshakeStepsPerLook, 0);
+  for (int i = 0; i < count; ++i) Handle(ready.at(i));
+}
+
+// Begins ZMTP, in clear text or after the TLS handshake.
+void ZmtpRouter::Impl::Open(uint64_t number, Connection& connection) {
+  if (std::exchange(connection.is_opening, false)) {
+    Watch(EPOLL_CTL_DEL, connection.fd, number, 0, true);
+    connection.waits_for_room = false;
+    // Without a watch it stays silent, and is closed as a late handshake.
+    connection.is_deaf = !Watch(EPOLL_CTL_ADD, connection.fd, number, EPOLLIN);
+    if (connection.is_deaf) return;
+  }
+  if (connection.tls != nullptr) connection.caller->identity = connection.tls->peer();
+  connection.queue.Add(ZmtpSession::Greeting());
+  queued_bytes += ZmtpSession::Greeting().size();
+  FlushLater(number, connection);
+}
+
+// False: the connection is to be closed.
+bool ZmtpRouter::Impl::Decrypt(uint64_t number, Connection& connection, std::string_view bytes) {
+  const auto take = [&](std::string_view plain) {
+    if (connection.is_opening) Open(number, connection);
+    const bool is_sound = Take(number, connection, plain);
+    if (!is_sound) ++malformed;
+    return is_sound;
+  };
+  std::string wire;
+  const bool is_good = connection.tls->Receive(bytes, take, &wire);
+  connection.queue.AddWire(wire);
+  queued_bytes += wire.size();
+  if (is_good && connection.is_opening && connection.tls->is_open()) Open(number, connection);
+  if (!wire.empty()) Write(number, connection);
+  // A peer can ask for new keys, which must be answered, and then read nothing.
+  return is_good && (wire.empty() || connection.queue.bytes() < options.queued_bytes_max);
+}
+
+void ZmtpRouter::Impl::Vouch(uint64_t number, Connection& connection) {
+  if (std::exchange(connection.is_stranger, false)) strangers.Remove(number);
+}
+
+void ZmtpRouter::Impl::Refuse(uint64_t number, Refusal reason, std::string why) {
+  options.security.Refuse(reason, *connections.at(number).caller, "connect to " + endpoint,
+                          std::move(why));
+  Close(number);
+}
+
+void ZmtpRouter::Impl::CloseDistrusted() {
+  std::vector<uint64_t> distrusted;
+  for (auto& [number, connection] : connections) {
+    if (connection.tls != nullptr && !connection.tls->IsStillTrusted()) distrusted.push_back(number);
+  }
+  for (const uint64_t number : distrusted) {
+    Refuse(number, Refusal::kCertificate, connections.at(number).tls->failure());
   }
 }
 
@@ -200,12 +311,32 @@ void ZmtpRouter::Impl::AcceptLater() {
 void ZmtpRouter::Impl::Read(uint64_t number, Connection& connection) {
   for (size_t read = 0; read < options.turn_bytes;) {
     const std::span<char> room = connection.session.room();
-    const std::span<char> into = room.size() > buffer.size() ? room : buffer;
+    const std::span<char> into = connection.tls == nullptr && room.size() > buffer.size() ? room : std::span<char>(buffer);
     const ssize_t got = ::recv(connection.fd, into.data(), into.size(), MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (got <= 0) return Close(number);
     const auto size = static_cast<size_t>(got);
-    if (!Take(number, connection, {into.data(), size})) {
+    const std::string_view bytes(into.data(), size);
+    if (connection.is_stranger && (connection.stranger_bytes += size) > options.stranger_bytes_max) {
+      return Refuse(number, Refusal::kLimit, "it sent too much before it was authenticated");
+    }
+    if (connection.is_opening && connection.tls == nullptr) {
+      if (bytes.front() == kTlsFirstByte) {
+        connection.tls = TlsSession::Accept(options.security.tls,
+                                            options.proof == PeerProof::kCertificate
+                                                ? ClientCertificate::kRequired
+                                                : ClientCertificate::kOptional);
+      } else if (options.security.requires_tls()) {
+        return Refuse(number, Refusal::kClearText, "TLS is required");
+      } else {
+        Open(number, connection);
+      }
+    }
+    if (connection.tls != nullptr && !Decrypt(number, connection, bytes)) {
+      if (connection.tls->failure().empty()) return Close(number);
+      return Refuse(number, connection.tls->refusal(), connection.tls->failure());
+    }
+    if (connection.tls == nullptr && !Take(number, connection, bytes)) {
       ++malformed;
       return Close(number);
     }
@@ -225,7 +356,7 @@ bool ZmtpRouter::Impl::Take(uint64_t number, Connection& connection, std::string
       if (options.serves_req) {
         connection.envelope = TakeEnvelope(&message, connection.session.peer_is_req());
       }
-      received.emplace_back(connection.id, std::move(message));
+      received.push_back({connection.id, std::move(message), connection.caller});
     }
   }
   const bool is_new = connection.held_bytes == 0 || !messages.empty();
@@ -247,6 +378,12 @@ bool ZmtpRouter::Impl::Identify(uint64_t number, Connection& connection) {
   PeerId id = connection.session.identity();
   if (id.starts_with('\0')) return false;  // so begin those that are given
   if (id.size() > options.identity_bytes_max) id.clear();
+  // A peer must not receive the responses that are meant for another holder of a certificate.
+  const auto holder = numbers.find(id);
+  if (holder != numbers.end() && connection.caller != nullptr) {
+    const std::optional<PeerIdentity>& held_by = connections.at(holder->second).caller->identity;
+    if (held_by && held_by != connection.caller->identity) id.clear();
+  }
   while (id.empty()) {
     const uint32_t next = ++last_id;
     id = {'\0', static_cast<char>(next >> 24), static_cast<char>(next >> 16),
@@ -256,6 +393,9 @@ bool ZmtpRouter::Impl::Identify(uint64_t number, Connection& connection) {
   if (const auto former = numbers.find(id); former != numbers.end()) Close(former->second);
   numbers[id] = number;
   connection.id = std::move(id);
+  if (options.proof != PeerProof::kByOwner || (connection.caller && connection.caller->identity)) {
+    Vouch(number, connection);
+  }
   return true;
 }
 
@@ -298,12 +438,20 @@ void ZmtpRouter::Impl::Flush() {
     if (!found->second.waits_for_room) Write(number, found->second);
   }
   const bool holds_much = held_bytes > options.held_bytes_max / 2;
+  if (const Tls* tls = options.security.tls.get(); tls && tls->generation() != tls_generation) {
+    tls_generation = tls->generation();
+    CloseDistrusted();
+  }
   if (handshakes.empty() && !accept_again && !holds_much) return;
   const Instant now = SteadyNow();
   if (holds_much && next_sweep <= now) CloseUnfinished(now);
   while (!handshakes.empty() && handshakes.front().first <= now) {
     const auto found = connections.find(handshakes.front().second);
-    if (found != connections.end() && found->second.id.empty()) Close(found->first);
+    if (found != connections.end() && found->second.is_stranger) {
+      Refuse(found->first, Refusal::kLimit, "it was not authenticated in time");
+    } else if (found != connections.end() && found->second.id.empty()) {
+      Close(found->first);
+    }
     handshakes.pop_front();
   }
   if (accept_again && *accept_again <= now) {
@@ -342,7 +490,7 @@ void ZmtpRouter::Impl::CloseSlowest(uint64_t spared) {
 
 void ZmtpRouter::Impl::Write(uint64_t number, Connection& connection) {
   const uint64_t before = connection.queue.bytes();
-  if (!connection.queue.WriteTo(connection.fd)) {
+  if (!connection.queue.WriteTo(connection.fd, connection.tls.get())) {
     connection.is_deaf = true;  // Read finds the end
     connection.queue = {};
   }
@@ -351,24 +499,26 @@ void ZmtpRouter::Impl::Write(uint64_t number, Connection& connection) {
   if (waits == connection.waits_for_room) return;
   connection.waits_for_room = waits;
   const uint32_t awaited = EPOLLIN | (waits ? uint32_t{EPOLLOUT} : 0);
-  CHECK(Watch(EPOLL_CTL_MOD, connection.fd, number, awaited), "it is watched already", errno);
+  CHECK(Watch(EPOLL_CTL_MOD, connection.fd, number, awaited, connection.is_opening) ||
+            connection.is_deaf, "it is watched already", errno);
 }
 
 void ZmtpRouter::Impl::Close(uint64_t number) {
   const auto found = connections.find(number);
   Connection& connection = found->second;
   if (!connection.id.empty()) numbers.erase(connection.id);
+  if (connection.is_stranger) strangers.Remove(number);
   queued_bytes -= connection.queue.bytes();
   held_bytes -= connection.held_bytes;
   ::close(connection.fd);
   connections.erase(found);
 }
 
-bool ZmtpRouter::Impl::Watch(int change, int fd, uint64_t number, uint32_t for_events) const {
+bool ZmtpRouter::Impl::Watch(int change, int fd, uint64_t number, uint32_t for_events, bool is_opening) const {
   epoll_event event = {};
   event.events = for_events;
   event.data.u64 = number;
-  return ::epoll_ctl(events_of, change, fd, &event) == 0;
+  return ::epoll_ctl(is_opening ? handshakes_of : events_of, change, fd, &event) == 0;
 }
 
 // ---- the socket
@@ -400,6 +550,23 @@ ZmtpRouter::~ZmtpRouter() = default;
 
 bool ZmtpRouter::Receive(PeerId* peer, Frames* frames) {
   return impl_->Receive(peer, frames);
+}
+const CallerPtr& ZmtpRouter::caller() const {
+  return impl_->last_caller;
+}
+bool ZmtpRouter::IsStranger(const PeerId& peer) const {
+  if (impl_->strangers.empty()) return false;
+  const auto found = impl_->numbers.find(peer);
+  return found != impl_->numbers.end() && impl_->connections.at(found->second).is_stranger;
+}
+void ZmtpRouter::Vouch(const PeerId& peer) {
+  const auto found = impl_->numbers.find(peer);
+  if (found == impl_->numbers.end()) return;
+  impl_->Vouch(found->second, impl_->connections.at(found->second));
+}
+void ZmtpRouter::Disconnect(const PeerId& peer) {
+  const auto found = impl_->numbers.find(peer);
+  if (found != impl_->numbers.end()) impl_->Close(found->second);
 }
 bool ZmtpRouter::Send(const PeerId& peer, Frames frames, uint64_t peer_bytes_max) {
   CHECK(!frames.empty() && frames.size() <= kFramesMax, "the receiver would drop it",

@@ -10,6 +10,8 @@
 //  (2) an idle peer holds no buffer
 //  (3) what waits for peers to read it is bounded: for each, and beyond 128 KiB each for all (Send)
 //  (4) what came of messages that are not whole is bounded for all: the slowest peers are cut off
+//  (5) with TLS or tokens, strangers are bounded in number, bytes and time. A stranger is a peer
+//      that has not finished its handshakes, or that must still prove who it is.
 #pragma once
 
 #include <chrono>
@@ -18,11 +20,20 @@
 #include <string>
 
 #include "core/net/socket.h"
+#include "core/net/stranger_list.h"
 #include "core/net/zmtp.h"
 #include "core/status.h"
 #include "core/time.h"
+#include "core/tls/security.h"
 
 namespace homeport::core {
+
+// How a peer proves who it is.
+enum class PeerProof : uint8_t {
+  kNone,         // It need not.
+  kCertificate,  // A peer that uses TLS must show a certificate.
+  kByOwner,      // Unless it shows a certificate, it is a stranger until ZmtpRouter::Vouch.
+};
 
 struct ZmtpRouterOptions {
   std::string endpoint;                      // as core/listen_address.h
@@ -40,6 +51,10 @@ struct ZmtpRouterOptions {
   size_t identity_bytes_max = 255;
   // Removes the envelope of a REQ socket from each message, and puts it back on the responses.
   bool serves_req = false;
+  Security security = ProcessSecurity();
+  PeerProof proof = PeerProof::kCertificate;
+  size_t strangers_max = StrangerList::kDefaultMax;
+  uint64_t stranger_bytes_max = 1 << 20;
 };
 
 class ZmtpRouter {
@@ -49,6 +64,13 @@ class ZmtpRouter {
 
   // Next message if one came. False when none.
   bool Receive(PeerId* peer, Frames* frames);
+  // Who sent the message that Receive has last returned. Null without TLS and tokens.
+  const CallerPtr& caller() const;
+  bool IsStranger(const PeerId& peer) const;
+  // Lifts the limits on a stranger, because it has proved who it is.
+  void Vouch(const PeerId& peer);
+  // Closes the peer's connection, if it still has one.
+  void Disconnect(const PeerId& peer);
   // Goes out with the next Flush. False: the peer is gone, or does not read: `peer_bytes_max` wait
   // for it, or kAlwaysBytes while queued_bytes_max wait for all; or it is larger than that while
   // twice as much waits. The message is dropped and counted.

@@ -12,11 +12,13 @@
 
 #include "core/check.h"
 #include "core/net/zmtp.h"
+#include "core/tls/tls_session.h"
 
 namespace homeport::core {
 namespace {
 
 constexpr size_t kPiecesPerWrite = 64;
+constexpr size_t kEncryptedPerWrite = 128 << 10;
 constexpr size_t kCopyBelowBytes = 4096;
 
 void SetOption(int fd, int level, int name, int value) {
@@ -45,8 +47,34 @@ void SendQueue::AddMessage(std::vector<SharedBytes> frames) {
   }
 }
 
-bool SendQueue::WriteTo(int fd) {
+bool SendQueue::WriteEncrypted(int fd, TlsSession& tls) {
+  constexpr size_t kRecordOverheads = 1 << 10;
+  while (bytes() > 0) {
+    if (wire_.empty()) {
+      wire_.reserve(std::min<uint64_t>(bytes_, kEncryptedPerWrite) + kRecordOverheads);
+      for (size_t left = kEncryptedPerWrite; left > 0 && bytes_ > 0;) {
+        const std::string_view piece = pieces_[first_].view().substr(written_, left);
+        if (!tls.Send(piece, &wire_)) return false;
+        left -= piece.size();
+        Drop(piece.size());
+      }
+    }
+    const ssize_t sent = ::send(fd, wire_.data() + wire_sent_, wire_.size() - wire_sent_,
+                                MSG_NOSIGNAL | MSG_DONTWAIT);
+    if (sent < 0 && errno == EINTR) continue;
+    if (sent < 0) return errno == EAGAIN || errno == ENOBUFS;
+    wire_sent_ += static_cast<size_t>(sent);
+    if (wire_sent_ < wire_.size()) continue;
+    wire_.clear();
+    wire_sent_ = 0;
+  }
+  std::string().swap(wire_);
+  return true;
+}
+
+bool SendQueue::WriteTo(int fd, TlsSession* tls) {
   EndPiece();
+  if (tls != nullptr) return WriteEncrypted(fd, *tls);
   while (bytes_ > 0) {
     std::array<iovec, kPiecesPerWrite> parts;
     const size_t count = std::min(parts.size(), pieces_.size() - first_);

@@ -11,16 +11,21 @@
 
 namespace homeport::core {
 
+class TlsSession;
+
 // Bytes on their way to a peer. Large frames are not copied; when it is empty it holds no memory.
 class SendQueue {
  public:
-  uint64_t bytes() const { return bytes_; }
+  uint64_t bytes() const { return bytes_ + wire_.size() - wire_sent_; }
   void Add(std::string_view small);
   void AddMessage(std::vector<SharedBytes> frames);
-  // As much as goes at once. False: the connection is lost.
-  bool WriteTo(int fd);
+  // Adds bytes that TLS itself has produced. They go out as they are, before the unencrypted ones.
+  void AddWire(std::string_view bytes) { wire_.append(bytes); }
+  // As much as goes at once, through `tls` if that is not null. False: the connection is lost.
+  bool WriteTo(int fd, TlsSession* tls = nullptr);
 
  private:
+  bool WriteEncrypted(int fd, TlsSession& tls);
   void EndPiece();
   void Drop(size_t sent);
 
@@ -29,6 +34,8 @@ class SendQueue {
   size_t first_ = 0;
   size_t written_ = 0;  // of the first piece
   uint64_t bytes_ = 0;
+  std::string wire_;  // These bytes are encrypted already.
+  size_t wire_sent_ = 0;
 };
 
 // No delay. And as core/socket.cc: a machine that vanished without a word is noticed after about 15

@@ -1,3 +1,3 @@
 homeport_folder(
-  USES core/store core/io
+  USES core/store core/tls
   LINK homeport_rocksdb PkgConfig::HTTPLIB prometheus-cpp::core)

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "core/io/socket_address.h"
+#include "core/os/secure_http.h"
 
 namespace homeport::core {
 namespace {
@@ -39,7 +40,8 @@ httplib::Server::Handler Answer(std::function<Health()> ask) {
 class HttpServerThread final : public HttpServer {
  public:
   HttpServerThread(std::shared_ptr<prometheus::Registry> registry, std::function<Health()> healthy,
-                   std::function<Health()> ready, std::function<void()> before_scrape) {
+                   std::function<Health()> ready, std::function<void()> before_scrape, const Security& security)
+      : server_(security) {
     server_.new_task_queue = [] { return new httplib::ThreadPool(kThreads); };
     server_.set_socket_options(ReuseAddressOnly);
     server_.set_payload_max_length(kRequestBytesMax);
@@ -49,11 +51,12 @@ class HttpServerThread final : public HttpServer {
     server_.Get("/healthz", Answer(std::move(healthy)));
     server_.Get("/readyz", Answer(std::move(ready)));
     server_.Get("/metrics",
-                [registry = std::move(registry), before_scrape = std::move(before_scrape)](
+                [registry = std::move(registry), before_scrape = std::move(before_scrape), security](
                     const httplib::Request&, httplib::Response& response) {
                   if (before_scrape) before_scrape();
                   std::ostringstream text;
                   prometheus::TextSerializer().Serialize(text, registry->Collect());
+                  prometheus::TextSerializer().Serialize(text, SecurityMetrics(security));
                   response.set_content(text.str(), "text/plain; version=0.0.4; charset=utf-8");
                 });
   }
@@ -93,7 +96,7 @@ class HttpServerThread final : public HttpServer {
   const std::string& address() const override { return address_; }
 
  private:
-  httplib::Server server_;
+  SecureHttpServer server_;
   std::string address_;
   std::thread thread_;
   std::atomic<bool> ended_ = false;
@@ -104,14 +107,14 @@ class HttpServerThread final : public HttpServer {
 Result<std::unique_ptr<HttpServer>> HttpServer::Start(
     const std::string& address, std::shared_ptr<prometheus::Registry> registry,
     std::function<Health()> healthy, std::function<Health()> ready,
-    std::function<void()> before_scrape) {
+    std::function<void()> before_scrape, Security security) {
   const std::optional<HostAndPort> parsed = SplitHostPort(address);
   if (!parsed) {
     return Status::BadRequest(
         fmt::format("cannot serve HTTP on \"{}\": expected HOST:PORT", address));
   }
   auto server = std::make_unique<HttpServerThread>(std::move(registry), std::move(healthy),
-                                                   std::move(ready), std::move(before_scrape));
+                                                   std::move(ready), std::move(before_scrape), security);
   RETURN_IF_ERROR(server->Listen(*parsed));
   return std::unique_ptr<HttpServer>(std::move(server));
 }

@@ -9,6 +9,7 @@
 #include <prometheus/registry.h>
 
 #include "core/status.h"
+#include "core/tls/security.h"
 
 namespace homeport::core {
 
@@ -29,12 +30,13 @@ class HttpServer {
  public:
   // `address`: "127.0.0.1:7102"; port 0 for any free one. The callbacks are called from the
   // server's threads. Not ok is answered with 503 and the text. kIo when the address is in use.
-  // `before_scrape`, if given, runs before each response to /metrics.
+  // `before_scrape`, if given, runs before each response to /metrics. With TLS the server also
+  // serves /audit, to operators with a certificate.
   static Result<std::unique_ptr<HttpServer>> Start(const std::string& address,
                                                    std::shared_ptr<prometheus::Registry> registry,
                                                    std::function<Health()> healthy,
                                                    std::function<Health()> ready,
-                                                   std::function<void()> before_scrape = {});
+                                                   std::function<void()> before_scrape = {}, Security security = ProcessSecurity());
   virtual ~HttpServer() = default;
   // With the real port.
   virtual const std::string& address() const = 0;

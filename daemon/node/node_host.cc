@@ -11,6 +11,7 @@
 
 #include "core/io/directories.h"
 #include "core/io/log.h"
+#include "core/tls/tls.h"
 #include "daemon/node/node_keeper.h"
 #include "daemon/node/node_links.h"
 #include "daemon/node/registrar.h"
@@ -147,6 +148,7 @@ class NodeHost final : public HostLoop {
   void AddNodes(HelloAnswer* hello) const override;
   void AddNodes(RegionReport* report) const override;
 
+  core::CallerPtr OwnCaller() const;
   void NoticeStandstill();
   bool IsCaughtUp() const;
   void Dispatch(Instant now);
@@ -196,7 +198,7 @@ void NodeHost::Step(Instant now, replicator::RegionEvent event) {
   if (journal != nullptr && !IsLeader()) {
     dispatcher_.Receive(now, own_peer_,
                         SharedBytes(EncodeRequest(command->ticket.value(), *journal)),
-                        &dispatched_);
+                        &dispatched_, OwnCaller());
     return;
   }
   std::visit(
@@ -208,6 +210,11 @@ void NodeHost::Step(Instant now, replicator::RegionEvent event) {
         }
       },
       event);
+}
+
+core::CallerPtr NodeHost::OwnCaller() const {
+  if (!security_.requires_tls()) return nullptr;  // The seal of own_peer_ is enough.
+  return std::make_shared<const core::Caller>(core::Caller{"local", security_.tls->identity()});
 }
 
 void NodeHost::StepNode(Instant now, replicator::NodeEvent event) {
@@ -247,13 +254,17 @@ void NodeHost::BeginTurn(Instant now) {
 void NodeHost::Receive(Instant now, const core::PeerId& from, core::Frames* frames) {
   std::optional<NodeMessage> message =
       frames->size() == 2 ? headers_.Decode(frames->front().view()) : std::nullopt;
+  if (message && !AdmitsNode(self_.DirectoryName(), "send a message of a node")) {
+    return clients_->Disconnect(from);
+  }
+  if (message && security_.tokens != nullptr) clients_->Vouch(from);
   if (!message) {
     NoticeStandstill();
     // A request is one frame. Anything else is as malformed as no bytes at all.
     const std::optional<ClientPeer> peer = ClientPeerOf(from);
     const bool is_sound = peer && frames->size() == 1;
     dispatcher_.Receive(now, peer.value_or(ClientPeer()),
-                        is_sound ? std::move(frames->front()) : SharedBytes(), &dispatched_);
+                        is_sound ? std::move(frames->front()) : SharedBytes(), &dispatched_, clients_->caller());
     Dispatch(now);
   } else if (message->kind == NodeMessage::Kind::kRequest) {
     senders_[message->node] = from;

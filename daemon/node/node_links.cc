@@ -6,6 +6,8 @@
 
 #include "core/io/clock.h"
 #include "core/io/log.h"
+#include "core/tls/security.h"
+#include "core/tls/tls.h"
 
 namespace homeport::router {
 
@@ -19,16 +21,18 @@ constexpr core::Duration kStuckAfter = 2s;
 // The loop's own heartbeat is due a little earlier.
 constexpr core::Duration kRepeatAfter = replicator::kHeartbeatEvery + 20ms;
 constexpr core::Duration kRetryEvery = 1s;
-constexpr core::ZmtpDealersOptions kRequestSockets = {.message_bytes_max = 2 * kResponseBytesMax};
 // Heartbeats that a node does not read are dropped soon, because old ones are of no use.
-constexpr core::ZmtpDealersOptions kHeartbeatSockets = {.queued_bytes_max = 64 << 10};
+constexpr uint64_t kHeartbeatsQueuedBytesMax = 64 << 10;
 
 void ConnectAll(const std::map<NodeNumber, std::string>& endpoints, core::ZmtpDealers* sockets) {
   for (const core::ZmtpDealers::Link link : sockets->links()) {
     if (!endpoints.contains(NodeNumber(static_cast<uint8_t>(link)))) sockets->Disconnect(link);
   }
+  core::ExpectedPeer expected{core::ExpectedPeer::Kind::kGateway};
+  const std::shared_ptr<core::Tls> tls = core::ProcessSecurity().tls;
+  if (const auto own = tls != nullptr ? tls->identity() : std::nullopt) expected.region = own->region;
   for (const auto& [node, endpoint] : endpoints) {
-    const core::Status connected = sockets->Connect(node.value(), endpoint);
+    const core::Status connected = sockets->Connect(node.value(), endpoint, expected);
     if (!connected.ok()) core::LogError("node_not_connected", {{"why", connected.message()}});
   }
 }
@@ -38,7 +42,7 @@ void ConnectAll(const std::map<NodeNumber, std::string>& endpoints, core::ZmtpDe
 NodeLinks::NodeLinks(const NodeHeaders& headers, NodeNumber self)
     : headers_(headers),
       self_(self),
-      sockets_(kRequestSockets),
+      sockets_({.message_bytes_max = 2 * kResponseBytesMax}),
       thread_([this] { SendHeartbeats(); }) {}
 
 NodeLinks::~NodeLinks() {
@@ -103,7 +107,7 @@ std::vector<NodeNumber> NodeLinks::TakeLost() {
 }
 
 void NodeLinks::SendHeartbeats() {
-  core::ZmtpDealers sockets(kHeartbeatSockets);
+  core::ZmtpDealers sockets({.queued_bytes_max = kHeartbeatsQueuedBytesMax});
   core::Poller poller;
   poller.Add(sockets.pollable());
   poller.AddFd(wakeup_.fd());

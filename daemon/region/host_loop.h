@@ -107,6 +107,9 @@ class HostLoop : public RegionHost {
 
   // Only shards whose `open` is set in `confirmed` are compared.
   void StopIfKnownElsewhere(const replicator::RegionStatus& confirmed);
+  // Returns whether the sender of the last message may be a daemon or a node. `region` is its
+  // region, as certificates name it; if that is empty, any will do. Records a refusal of `what`.
+  bool AdmitsNode(const std::string& region, const char* what) const;
   bool SendToClient(ClientPeer peer, core::SharedBytes bytes);
   void Stop(core::Status why) {
     if (why_stop_.ok()) why_stop_ = std::move(why);
@@ -181,6 +184,7 @@ class HostLoop : public RegionHost {
  protected:
   const core::ClusterConfig config_;
   const core::RegionConfig self_;
+  const core::Security security_ = core::ProcessSecurity();
   const core::Instant started_ = core::SteadyNow();
   const std::shared_ptr<prometheus::Registry> registry_ = std::make_shared<prometheus::Registry>();
   RegionMetrics metrics_;

@@ -40,6 +40,9 @@ namespace {
 // What one turn takes from one socket before the others, and the disks, have their turn.
 constexpr int kRequestsPerTurn = 1000;
 constexpr uint64_t kReplyBytesPerTurn = 8 << 20;
+// A new token costs a signature check, so with tokens a turn's requests are also limited in time.
+constexpr Duration kVerifyingPerTurn = std::chrono::milliseconds(5);
+constexpr int kRequestsPerLookAtClock = 8;
 // Replies that wait for a client to read them. What is over that is dropped, and answered when it
 // is asked for again.
 constexpr uint64_t kClientQueueBytesMax = 4 << 20;  // pages of a sync have up to 1 MiB
@@ -55,6 +58,7 @@ GatewayOptions GatewayOptionsOf(const core::ClusterConfig& config, const std::st
   GatewayOptions options;
   options.config = config;
   options.region = region;
+  options.tokens = core::ProcessSecurity().tokens;
   options.pid = static_cast<uint32_t>(::getpid());
   return options;
 }
@@ -142,9 +146,10 @@ HostLoop::HostLoop(core::Context& context, HostParts parts)
       watch_(config_, self_.incarnation, started_),
       queues_(&config_, self_.incarnation),
       known_elsewhere_(self_.incarnation, self_.name),
-      front_key_(core::SnapshotKey::FromSecret(config_.secret)) {}
+      front_key_(core::SealingKeyOf(config_)) {}
 
 Status HostLoop::Listen(core::Context& context, uint64_t message_bytes_max) {
+  RETURN_IF_ERROR(CheckProcessSecurity(config_));
   ASSIGN_OR_RETURN(clients_, ListenForClients(self_.ListenGateway(), message_bytes_max));
   RETURN_IF_ERROR(queues_.Connect(context, directory_.keeper_grant.groups));
   RETURN_IF_ERROR(StartFront(context));
@@ -260,18 +265,34 @@ void HostLoop::ReceiveRequests(Instant now) {
   core::PeerId id;
   core::Frames frames;
   const uint64_t reply_bytes_max = gateway_.stats().reply_bytes + kReplyBytesPerTurn;
-  for (int i = 0; i < kRequestsPerTurn && gateway_.stats().reply_bytes < reply_bytes_max &&
-                  clients_->Receive(&id, &frames);
-       ++i) {
+  const Instant until = security_.tokens != nullptr ? SteadyNow() + kVerifyingPerTurn : Instant::max();
+  for (int i = 1; i <= kRequestsPerTurn && gateway_.stats().reply_bytes < reply_bytes_max; ++i) {
+    if (until != Instant::max() && i % kRequestsPerLookAtClock == 0 && SteadyNow() > until) break;
+    if (!clients_->Receive(&id, &frames)) break;
+    VouchIfProven(security_, front_key_, id, frames, clients_.get());
     const std::optional<ClientPeer> peer = ClientPeerOf(id);
     if (frames.size() == 2 && frames[0].view() == kSnapshotFrame) {
-      const bool may_ask = peer && IsSealed(front_key_, SealedRole::kOperator, *peer);
+      const bool may_ask = AdmitsNode("", "copy the row store") && peer &&
+                           IsSealed(front_key_, SealedRole::kOperator, *peer);
       if (may_ask && MayLend(frames[1].view()) && DrainRows()) lender_.Ask(id, frames[1].view());
       continue;
     }
     Receive(now, id, &frames);
     TakeWork(now);
   }
+}
+
+bool HostLoop::AdmitsNode(const std::string& region, const char* what) const {
+  const core::CallerPtr& caller = clients_->caller();
+  if (caller == nullptr) return true;
+  const std::optional<core::PeerIdentity>& identity = caller->identity;
+  const bool is_admitted = identity ? identity->role == core::Role::kNode &&
+                                          (region.empty() || identity->region == region)
+                                    : !security_.requires_tls();
+  if (!is_admitted) {
+    security_.Refuse(core::Refusal::kForbidden, *caller, what, "this needs a node's certificate");
+  }
+  return is_admitted;
 }
 
 // So that other threads see what this one does. False when the disk cannot take it now.
@@ -519,6 +540,8 @@ void HostLoop::SendReplies() {
   }
   clients_->Flush();
   output_.replies.clear();
+  for (GatewayOutput::Audit& audit : output_.audits) security_.Record(std::move(audit.record));
+  output_.audits.clear();
   for (const Duration latency : output_.command_latencies) metrics_.ObserveCommand(latency);
   output_.command_latencies.clear();
 }

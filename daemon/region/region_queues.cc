@@ -19,9 +19,6 @@ namespace {
 
 constexpr core::Duration kConnectionsAwaitedFor = std::chrono::milliseconds(15);
 
-constexpr core::ZmtpDealersOptions kSocketOptions = {
-    .message_bytes_max = 2 * quorum_queue::kFrameBytesMax, .frames_max = core::kFramesMax};
-
 // A link says which replica it leads to: the region, and in the lowest byte the replica's number.
 core::ZmtpDealers::Link LinkOf(Incarnation region, uint8_t replica) {
   return uint64_t{region.value()} << 8 | replica;
@@ -33,7 +30,7 @@ Incarnation RegionOf(core::ZmtpDealers::Link link) {
 }  // namespace
 
 RegionQueues::RegionQueues(const core::ClusterConfig* config, Incarnation self)
-    : config_(config), self_(self), neighbours_(*config, self), sockets_(kSocketOptions) {}
+    : config_(config), self_(self), neighbours_(*config, self), sockets_({.message_bytes_max = 2 * quorum_queue::kFrameBytesMax, .frames_max = core::kFramesMax}) {}
 
 Status RegionQueues::Connect(core::Context& context, const std::vector<quorum_queue::Group>& own) {
   RETURN_IF_ERROR(neighbours_.Connect(context));
@@ -61,7 +58,11 @@ Status RegionQueues::Set(Incarnation region, const std::vector<QueueClient::Endp
   for (const core::ZmtpDealers::Link link : sockets_.links()) {
     if (RegionOf(link) == region && !wanted.contains(link)) sockets_.Disconnect(link);
   }
-  for (const auto& [link, endpoint] : wanted) RETURN_IF_ERROR(sockets_.Connect(link, endpoint));
+  const core::ExpectedPeer expected{core::ExpectedPeer::Kind::kReplica,
+                                    config_->FindRegion(region)->DirectoryName()};
+  for (const auto& [link, endpoint] : wanted) {
+    RETURN_IF_ERROR(sockets_.Connect(link, endpoint, expected));
+  }
   return {};
 }
 

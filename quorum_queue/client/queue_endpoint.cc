@@ -28,7 +28,7 @@ core::Status QueueClient::Set(const std::vector<Endpoint>& endpoints) {
       continue;
     }
     ASSIGN_OR_RETURN(auto socket, core::DealerSocket::Connect(context_, endpoint.endpoint,
-                                                              kFrameBytesMax, when_down_));
+                                                              kFrameBytesMax, when_down_, "", nullptr, {core::ExpectedPeer::Kind::kReplica}));
     connections_.push_back({endpoint, std::move(socket)});
   }
   return {};

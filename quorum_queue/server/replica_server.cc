@@ -19,6 +19,7 @@
 #include "quorum_queue/protocol/codec.h"
 #include "quorum_queue/replica/log_record.h"
 #include "quorum_queue/server/peer_table.h"
+#include "quorum_queue/server/replica_access.h"
 
 namespace homeport::quorum_queue {
 namespace {
@@ -53,7 +54,8 @@ core::ZmtpRouterOptions SocketOptionsOf(const ReplicaServerOptions& options) {
           .frames_max = core::kFramesMax,
           .turn_bytes = options.batch_bytes_max,
           .reserves = true,
-          .spares_descriptors = false};
+          .spares_descriptors = false,
+          .security = options.security};
 }
 
 // Nobody waits for its answer, or for what it has logged to be on disk.
@@ -105,6 +107,7 @@ class ReplicaServerOnDisk final : public ReplicaServer {
   // True when something was received.
   bool Drain(Instant now);
   void Handle(Instant now, const core::PeerId& peer, const Frames& frames);
+  bool IsAllowed(const ReplicaRequest& request) const;
   bool MayHandle(Instant now, const ReplicaRequest& request);
   void LookForSpace(Instant now);
   bool WaitForSpace();
@@ -265,6 +268,7 @@ void ReplicaServerOnDisk::Handle(Instant now, const core::PeerId& peer, const Fr
     if (IsOfUnknownVersion(frames)) Send(peers_.NumberOf(peer), EncodeUnsupported());
     return;
   }
+  if (!IsAllowed(*request)) return socket_->Disconnect(peer);
   LookForSpace(now);
   if (!MayHandle(now, *request)) {
     metrics_.dropped_full.Increment();
@@ -277,6 +281,22 @@ void ReplicaServerOnDisk::Handle(Instant now, const core::PeerId& peer, const Fr
   } else if (!sync_at_) {
     sync_at_ = now + kNewsWait;
   }
+}
+
+// A peer without a certificate has come in clear text, which the socket allows or refuses.
+bool ReplicaServerOnDisk::IsAllowed(const ReplicaRequest& request) const {
+  const core::CallerPtr& caller = socket_->caller();
+  if (caller == nullptr || !caller->identity) return true;
+  const Status allowed =
+      CheckAccess({identity_.region, options_.others_may_fence}, *caller->identity, request);
+  if (!allowed.ok()) {
+    options_.security.Refuse(core::Refusal::kForbidden, *caller, DescribeRequest(request),
+                             allowed.ToString());
+  } else if (caller->identity->IsAtLeast(core::Role::kViewer) && !IsInquiry(request)) {
+    options_.security.Record(
+        {caller->Who(), caller->address, DescribeRequest(request), "accepted", std::nullopt, true});
+  }
+  return allowed.ok();
 }
 
 bool ReplicaServerOnDisk::MayHandle(Instant now, const ReplicaRequest& request) {

@@ -20,6 +20,7 @@
 
 #include "core/net/socket.h"
 #include "core/status.h"
+#include "core/tls/security.h"
 #include "quorum_queue/replica/replica.h"
 #include "quorum_queue/server/identity.h"
 #include "quorum_queue/server/replica_metrics.h"
@@ -39,6 +40,8 @@ struct ReplicaServerOptions {
   uint64_t batch_messages_max = 1000;
   size_t peers_max = 4096;
   std::shared_ptr<prometheus::Registry> registry;  // null: one of its own
+  core::Security security = core::ProcessSecurity();
+  bool others_may_fence = false;  // As in ReplicaAccess.
 };
 
 // How a replica is; the first that is true.

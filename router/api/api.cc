@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/messaging/values/revocation.h"
 #include "router/wire/account_names.h"
 
 namespace homeport::router {
@@ -111,6 +112,10 @@ RequestBody ReadRegisterDevice(ApiArgs& args) {
 }
 RequestBody ReadRemoveDevice(ApiArgs& args) {
   return core::ChangeCommand(core::RemoveDevice{TakeUin(args, "user"), args.TakeDevice()});
+}
+RequestBody ReadRevoke(ApiArgs& args) {
+  const Uin user = TakeUin(args, "user");
+  return core::ChangeCommand(core::RevokeTokens(user, args.TakeDevice()));
 }
 RequestBody ReadSetProfile(ApiArgs& args) {
   return core::ChangeCommand(core::SetProfile{TakeUin(args, "user"), args.TakeFields("profile")});
@@ -218,6 +223,7 @@ constexpr std::array kRoutes = std::to_array<ApiRoute>({
     {"release_handle", "DELETE", "/v1/accounts/{owner}/handles/{name}", ReadReleaseHandle},
     {"register_device", "POST", "/v1/users/{user}/devices", ReadRegisterDevice},
     {"remove_device", "DELETE", "/v1/users/{user}/devices/{device}", ReadRemoveDevice},
+    {"revoke", "POST", "/v1/users/{user}/revoke", ReadRevoke},
     {"set_profile", "POST", "/v1/users/{user}/profile", ReadSetProfile},
     {"recall", "POST", "/v1/recall", ReadRecall},
     {"ask_contact", "POST", "/v1/users/{user}/contacts/{peer}/ask", ReadAskContact},

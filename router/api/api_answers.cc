@@ -207,7 +207,7 @@ std::optional<std::string> ApiUrl(const ClusterConfig& config, Incarnation regio
   const core::RegionConfig* known = config.FindRegion(region);
   if (known != nullptr && !known->api_url.empty()) return known->api_url;
   if (known == nullptr || known->api.empty()) return std::nullopt;
-  return "http://" + known->api;
+  return (config.security.tls >= core::TlsMode::kPrefer ? "https://" : "http://") + known->api;
 }
 
 int HttpStatusOf(Code code) {
@@ -226,6 +226,8 @@ int HttpStatusOf(Code code) {
     case Code::kTrimmed:
     case Code::kResync:
       return 410;
+    case Code::kUnauthenticated:
+      return 401;
     case Code::kRefused:
       return 403;
     case Code::kTooLarge:

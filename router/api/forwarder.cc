@@ -38,20 +38,21 @@ void ShortenWait(core::Duration left, RequestBody* request) {
 }  // namespace
 
 Forwarder::Forwarder(ForwarderOptions options) : options_(std::move(options)) {
-  links_[options_.self].is_up = true;
+  links_.try_emplace(options_.self, Link{Upstream(options_.own_upstream), {}, {}, true, {}, {}});
 }
 
 uint64_t Forwarder::Ask(Instant now, const RequestBody& body, WhenMoved when_moved,
-                        ForwarderOutput* out) {
+                        ForwarderOutput* out, std::string_view token) {
   const uint64_t number = next_number_++;
   Request& request = requests_[number];
   request.at = options_.self;
   if (when_moved == WhenMoved::kForward) {
     request.body = body;
+    request.token = token;
     request.waits_until = now + WaitOf(body);
     request.hops_left = options_.hops_max;
   }
-  Send(now, number, body, out);
+  Send(now, number, body, token, out);
   return number;
 }
 
@@ -105,11 +106,11 @@ uint64_t Forwarder::malformed() const {
 
 // ---- a request's way
 
-void Forwarder::Send(Instant now, uint64_t number, const RequestBody& body, ForwarderOutput* out) {
+void Forwarder::Send(Instant now, uint64_t number, const RequestBody& body, std::string_view token, ForwarderOutput* out) {
   Request& request = requests_.at(number);
   Link& link = links_.at(request.at);
   UpstreamOutput output;
-  request.number_there = link.upstream.Ask(now, body, &output, request.known);
+  request.number_there = link.upstream.Ask(now, body, &output, request.known, token);
   link.asked.emplace(request.number_there, number);
   Take(now, request.at, std::move(output), out);
 }
@@ -117,7 +118,7 @@ void Forwarder::Send(Instant now, uint64_t number, const RequestBody& body, Forw
 void Forwarder::SendOn(Instant now, uint64_t number, ForwarderOutput* out) {
   Request& request = requests_.at(number);
   ShortenWait(request.waits_until - now, &request.body);
-  Send(now, number, request.body, out);
+  Send(now, number, request.body, request.token, out);
 }
 
 void Forwarder::Take(Instant now, Incarnation region, UpstreamOutput from, ForwarderOutput* out) {

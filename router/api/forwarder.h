@@ -33,6 +33,7 @@ struct ForwarderOptions {
   uint32_t hops_max = 3;
   core::Duration greet_every = std::chrono::milliseconds(500);
   core::Duration silence_max = std::chrono::seconds(3);
+  UpstreamOptions own_upstream = {};
 };
 
 enum class WhenMoved : uint8_t { kTell, kForward };
@@ -57,7 +58,7 @@ class Forwarder {
 
   // All as Upstream's. REQUIRES: `region` is the own one, or something was sent to it.
   uint64_t Ask(core::Instant now, const RequestBody& request, WhenMoved when_moved,
-               ForwarderOutput* out);
+               ForwarderOutput* out, std::string_view token = {});
   void Cancel(core::Instant now, uint64_t number, ForwarderOutput* out);
   void Receive(core::Instant now, core::Incarnation region, std::string_view bytes,
                ForwarderOutput* out);
@@ -73,6 +74,7 @@ class Forwarder {
  private:
   struct Request {
     RequestBody body;  // kept only if it may be forwarded
+    std::string token;  // Likewise.
     core::Instant waits_until;
     uint32_t hops_left = 0;
     core::MastershipEpoch known;  // the highest that was told
@@ -88,7 +90,7 @@ class Forwarder {
     core::Instant greeted_at;
   };
 
-  void Send(core::Instant now, uint64_t number, const RequestBody& body, ForwarderOutput* out);
+  void Send(core::Instant now, uint64_t number, const RequestBody& body, std::string_view token, ForwarderOutput* out);
   void SendOn(core::Instant now, uint64_t number, ForwarderOutput* out);
   void Take(core::Instant now, core::Incarnation region, UpstreamOutput from, ForwarderOutput* out);
   void Follow(core::Instant now, uint64_t number, const core::Status& moved, ForwarderOutput* out);

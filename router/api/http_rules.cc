@@ -92,4 +92,12 @@ std::string HttpDate(core::WallMs time) {
                      utc.tm_sec);
 }
 
+std::string_view BearerTokenOf(std::string_view authorization) {
+  constexpr std::string_view kScheme = "bearer ";
+  const auto is_same = [](unsigned char given, char lower) { return std::tolower(given) == lower; };
+  if (!std::ranges::equal(authorization.substr(0, kScheme.size()), kScheme, is_same)) return {};
+  return authorization.substr(
+      std::min(authorization.find_first_not_of(' ', kScheme.size()), authorization.size()));
+}
+
 }  // namespace homeport::router

@@ -30,4 +30,7 @@ std::string_view OriginFormOf(std::string_view target);
 // Returns the value of a Date field, such as "Sun, 06 Nov 1994 08:49:37 GMT".
 std::string HttpDate(core::WallMs time);
 
+// Returns the token in an Authorization header, or an empty string if it has no bearer token.
+std::string_view BearerTokenOf(std::string_view authorization);
+
 }  // namespace homeport::router

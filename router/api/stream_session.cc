@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/security/audit_record.h"
 #include "router/api/api.h"
 
 namespace homeport::router {
@@ -77,6 +78,8 @@ void StreamSession::OnText(Instant now, std::string_view text, StreamOutput* out
   auto object = ParseApiObject(text);
   const core::Result<Object> taken = object.ok() ? TakeId(&*object) : object.status();
   Object id = taken.ok() ? *taken : Object();
+  const bool is_auth = taken.ok() && object->size() == 1 && object->contains("auth");
+  if (needs_token() && !is_auth) return EndAuthentication(id, core::TokenMissing(), out);
   if (const Status refused = bucket_.Take(now); !refused.ok()) {
     ++limited_;
     return SendError(id, refused, out);
@@ -88,6 +91,7 @@ void StreamSession::OnText(Instant now, std::string_view text, StreamOutput* out
   }
   const std::string name = object->begin().key();
   Object args = std::move(object->begin().value());
+  if (is_auth) return Authenticate(now, id, args, out);
   if (name == "subscribe") return Subscribe(now, id, std::move(args), out);
   auto request = ReadApiCall(name, std::move(args));
   if (!request.ok()) return SendError(id, request.status(), out);
@@ -144,7 +148,7 @@ void StreamSession::Await(StreamOutput* out) {
 
 void StreamSession::OnAnswer(Instant now, uint64_t token, const ResponseBody& body,
                              StreamOutput* out) {
-  if (closed_) return;
+  if (closed_ || (auth_ && OnAuthAnswer(now, token, body, out))) return;
   if (state_ == State::kWaiting && token == news_token_) return OnNewsAnswer(now, body, out);
   const auto at = pending_.find(token);
   if (at == pending_.end()) return;  // cancelled meanwhile
@@ -226,12 +230,15 @@ void StreamSession::OnNewsAnswer(Instant now, const ResponseBody& body, StreamOu
 }
 
 void StreamSession::Tick(Instant now, StreamOutput* out) {
+  if (!closed_ && auth_) TickAuthentication(now, out);
   if (!closed_ && state_ == State::kResting && rest_until_ <= now) Await(out);
 }
 
 std::optional<Instant> StreamSession::NextDeadline() const {
-  if (closed_ || state_ != State::kResting) return std::nullopt;
-  return rest_until_;
+  if (closed_) return std::nullopt;
+  Instant next = state_ == State::kResting ? rest_until_ : Instant::max();
+  if (auth_) next = std::min({next, auth_->ends_at, auth_->ask_at.value_or(next)});
+  return next != Instant::max() ? std::optional(next) : std::nullopt;
 }
 
 void StreamSession::OnClosed(StreamOutput* out) {
@@ -239,6 +246,7 @@ void StreamSession::OnClosed(StreamOutput* out) {
   Unsubscribe(out);
   for (const auto& [token, pending] : pending_) out->cancels.push_back(token);
   pending_.clear();
+  if (auth_ && auth_->asked != 0) out->cancels.push_back(auth_->asked);
 }
 
 }  // namespace homeport::router

@@ -25,6 +25,7 @@
 
 #include "core/config/config.h"
 #include "core/json.h"
+#include "core/security/claims.h"
 #include "core/time.h"
 #include "router/requests/token_bucket.h"
 #include "router/wire/wire.h"
@@ -51,13 +52,23 @@ struct StreamOutput {
   std::vector<Ask> asks;
   std::vector<uint64_t> cancels;  // tokens: their answers are not wanted any more
   std::optional<Close> close;
+  std::optional<core::Status> refusal = {};  // The session itself has refused the client.
 };
+
+inline constexpr std::chrono::seconds kAuthenticateWithin{10};
+inline constexpr uint16_t kNotAuthenticated = 4401;  // The close code for a missing or bad token.
 
 class StreamSession {
  public:
   // `config` outlives it. `bucket`: how fast its connection may ask.
   StreamSession(StreamOptions options, const core::ClusterConfig* config,
                 const ConnectionBucket& bucket);
+
+  // From now on the client must send {"auth": ...} first. `tokens` must outlive the session.
+  void RequireToken(core::Instant now, core::Authenticator* tokens);
+  bool needs_token() const { return auth_ && auth_->claims == nullptr; }
+  // Returns the JWT with which the requests in the output must be sent.
+  std::string_view bearer_token() const { return auth_ ? std::string_view(auth_->token) : ""; }
 
   void OnText(core::Instant now, std::string_view text, StreamOutput* out);
   void OnAnswer(core::Instant now, uint64_t token, const ResponseBody& body, StreamOutput* out);
@@ -79,6 +90,28 @@ class StreamSession {
     std::optional<RecordsRequest> records = {};
   };
 
+  struct Auth {
+    core::Authenticator* tokens = nullptr;
+    std::string token;
+    core::ClaimsPtr claims;
+    core::Instant ends_at;
+    uint64_t first_ask = 0;                   // The first request that carried `token`.
+    std::optional<nlohmann::json> reply_to;   // The id of an `auth` that has no response yet.
+    core::Uin user;                           // 0 until it has been looked up.
+    uint64_t asked = 0;                       // The look-up or the watch in flight.
+    std::optional<core::Instant> ask_at;      // When to try again.
+  };
+
+  // ---- stream_auth.cc
+  void Authenticate(core::Instant now, const nlohmann::json& id, const nlohmann::json& args,
+                    StreamOutput* out);
+  void WatchToken(StreamOutput* out);
+  void ConfirmAuthentication(StreamOutput* out);
+  // Returns whether it has dealt with the response.
+  bool OnAuthAnswer(core::Instant now, uint64_t token, const ResponseBody& body, StreamOutput* out);
+  void TickAuthentication(core::Instant now, StreamOutput* out);
+  void EndAuthentication(const nlohmann::json& id, const core::Status& why, StreamOutput* out);
+
   void Subscribe(core::Instant now, const nlohmann::json& id, nlohmann::json args,
                  StreamOutput* out);
   void Unsubscribe(StreamOutput* out);
@@ -95,6 +128,7 @@ class StreamSession {
   const StreamOptions options_;
   const core::ClusterConfig* config_;
   ConnectionBucket bucket_;
+  std::optional<Auth> auth_;  // Set if the cluster checks tokens.
   std::map<uint64_t, Pending> pending_;
   State state_ = State::kNone;
   core::Uin user_;

@@ -129,7 +129,7 @@ void Calls::AskWhetherMoved(Instant now, uint64_t number, Call* call, CallsOutpu
   if (call->inquired == call->target) call->inquired = NextRegion(call->inquired);
   if (call->inquired == call->target) return;
   out->inquiries.push_back(
-      {call->inquired, number + kInquiry, EncodeRequest(number + kInquiry, ShowRequest{subject})});
+      {call->inquired, number + kInquiry, EncodeRequest(number + kInquiry, ShowRequest{subject}, {}, {}, *call->token)});
 }
 
 void Calls::HearWhetherMoved(Instant now, const Response& response, CallsOutput* out) {
@@ -178,6 +178,7 @@ CallId Calls::Start(Instant now, Route route, RequestBody body, Instant deadline
   call.target = FirstTarget(route);
   call.route = std::move(route);
   call.body = std::move(body);
+  call.token = token_;
   call.started = now;
   call.deadline = deadline;
   call.next = now;
@@ -222,7 +223,7 @@ void Calls::Send(Instant now, uint64_t number, Call* call, CallsOutput* out) {
   const MastershipEpoch epoch =
       call->route.kind == Route::Kind::kHome ? EpochOf(call->route.subject) : MastershipEpoch{};
   out->sends.push_back({call->target, number,
-                        EncodeRequest(number, call->body, epoch, regions_.front().incarnation)});
+                        EncodeRequest(number, call->body, epoch, regions_.front().incarnation, *call->token)});
 }
 
 // Under a new number, so that late answers to the old one are no longer heard.

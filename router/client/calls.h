@@ -29,6 +29,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -145,11 +146,16 @@ class Calls {
   size_t in_flight() const { return calls_.size(); }
   const CallsStats& stats() const { return stats_; }
 
+  // Calls that start from now on carry this token, also when they are sent again.
+  void set_token(std::shared_ptr<const std::string> token) { token_ = std::move(token); }
+  const std::shared_ptr<const std::string>& token() const { return token_; }
+
  private:
   struct Call {
     CallId id;
     Route route;
     RequestBody body;
+    std::shared_ptr<const std::string> token;
     core::Instant started;
     core::Instant deadline;
     core::Instant next;  // when to act: resend, retry or give up
@@ -210,6 +216,7 @@ class Calls {
   core::Instant ask_others_at_;
   core::Duration ask_others_pause_{0};
   CallsStats stats_;
+  std::shared_ptr<const std::string> token_ = std::make_shared<const std::string>();
 };
 
 }  // namespace homeport::router

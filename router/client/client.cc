@@ -8,6 +8,7 @@
 #include "core/io/clock.h"
 #include "core/io/files.h"
 #include "core/net/socket.h"
+#include "core/tls/security.h"
 #include "router/client/client_impl.h"
 #include "router/client/region_link.h"
 #include "router/wire/sealed_identity.h"
@@ -82,10 +83,15 @@ std::vector<GatewayAddress> RegionsOf(const HelloAnswer& hello, const std::strin
   return regions;
 }
 
-Status NoGateway(const ClientOptions& options, Duration timeout) {
+Status NoGateway(const ClientOptions& options, const core::Tls* tls, Duration timeout) {
   std::string asked;
   for (const GatewayAddress& gateway : options.gateways) {
     asked += (asked.empty() ? "" : ", ") + gateway.endpoint;
+    const std::string failure = tls != nullptr ? tls->FailureAt(gateway.endpoint) : "";
+    if (!failure.empty()) {
+      return Status::Unavailable(
+          fmt::format("no gateway answered; TLS to {} failed: {}", gateway.endpoint, failure));
+    }
   }
   return Status::Unavailable(
       fmt::format("no gateway answered within {} ms (asked: {}); is the cluster running?",
@@ -95,19 +101,21 @@ Status NoGateway(const ClientOptions& options, Duration timeout) {
 // One RegionLink per region, and real time.
 class SocketLinks : public ClientLinks {
  public:
-  explicit SocketLinks(const ClientOptions& options)
+  SocketLinks(const ClientOptions& options, std::shared_ptr<core::Tls> tls)
       : operator_secret_(options.operator_secret),
         given_(options.gateways),
-        is_pinned_(options.is_pinned) {}
+        is_pinned_(options.is_pinned),
+        context_(std::move(tls)) {}
 
   Result<std::unique_ptr<core::DealerSocket>> NewSocket(const std::string& endpoint) {
     return core::DealerSocket::Connect(context_, endpoint, kResponseBytesMax,
-                                       core::WhenDown::kQueue, NewIdentity());
+                                       core::WhenDown::kQueue, NewIdentity(), nullptr, {core::ExpectedPeer::Kind::kGateway});
   }
   // `socket`, if given, is connected to the region's endpoint.
   Status Add(const GatewayAddress& region, std::unique_ptr<core::DealerSocket> socket) {
     RegionLinkOptions options{region, core::WhenDown::kQueue, [this] { return NewIdentity(); }};
     options.watch = WatchWith(&poller_);
+    options.token = [this] { return token_ != nullptr ? *token_ : ""; };
     // Nodes that the caller names may be reachable only at those addresses.
     const auto given = std::ranges::find(given_, region.region, &GatewayAddress::region);
     if (is_pinned_) {
@@ -123,6 +131,7 @@ class SocketLinks : public ClientLinks {
     return {};
   }
 
+  void SetToken(const std::shared_ptr<const std::string>& token) override { token_ = token; }
   Instant Now() const override { return SteadyNow(); }
   Status Connect(const GatewayAddress& region) override {
     return links_.contains(region.incarnation) ? Status() : Add(region, nullptr);
@@ -177,6 +186,7 @@ class SocketLinks : public ClientLinks {
   core::Context context_;
   std::map<Incarnation, Link> links_;
   core::Poller poller_;
+  std::shared_ptr<const std::string> token_;
 };
 
 // Returns the addresses to greet: each gateway as it was given, followed by its nodes.
@@ -195,7 +205,11 @@ std::vector<GatewayAddress> WithNodes(const std::vector<GatewayAddress>& gateway
 Result<ClientImpl::Connected> SayHello(const ClientOptions& options,
                                        const std::vector<GatewayAddress>& given_gateways) {
   ClientImpl::Connected connected;
-  auto links = std::make_unique<SocketLinks>(options);
+  std::shared_ptr<core::Tls> tls = core::ProcessSecurity().tls;
+  if (!options.tls.ca.empty()) {
+    ASSIGN_OR_RETURN(tls, core::Tls::Open({options.tls}));
+  }
+  auto links = std::make_unique<SocketLinks>(options, tls);
   const std::vector<GatewayAddress> gateways = WithNodes(given_gateways);
   const size_t preferred = WithNodes({given_gateways.front()}).size();
   const Duration timeout = options.connect_timeout.value_or(options.timeout);
@@ -214,7 +228,7 @@ Result<ClientImpl::Connected> SayHello(const ClientOptions& options,
     }
     if (SteadyNow() >= next_hello) {
       for (const auto& socket : sockets) {
-        socket->Send({core::SharedBytes(EncodeRequest(number++, HelloRequest{}))});
+        socket->Send({core::SharedBytes(EncodeRequest(number++, HelloRequest{}, {}, {}, options.token))});
       }
       next_hello = SteadyNow() + kHelloAgainAfter;
     }
@@ -238,7 +252,7 @@ Result<ClientImpl::Connected> SayHello(const ClientOptions& options,
       return connected;
     }
   }
-  return NoGateway(options, timeout);
+  return NoGateway(options, tls.get(), timeout);
 }
 
 }  // namespace
@@ -256,6 +270,7 @@ Result<std::unique_ptr<Client>> Client::Connect(ClientOptions options) {
     return Status::BadRequest(
         fmt::format("no gateway of region {} is among those given", options.region));
   }
+  if (options.token.empty()) options.token = core::ProcessSecurity().token;
   std::rotate(gateways.begin(), preferred, preferred + 1);
   ASSIGN_OR_RETURN(ClientImpl::Connected connected, SayHello(options, gateways));
   connected.random = core::RandomBits();
@@ -275,6 +290,13 @@ ClientImpl::ClientImpl(ClientOptions options, Connected connected)
       next_client_message_(connected.random) {
   calls_.Learn(Now(), connected.blocked);
   regions_.reserve(regions_.size() + kRegionsMetMax);
+  ClientImpl::SetToken(options_.token);
+}
+
+void ClientImpl::SetToken(std::string token) {
+  token_ = std::make_shared<const std::string>(std::move(token));
+  calls_.set_token(token_);
+  links_->SetToken(token_);
 }
 
 void ClientImpl::Meet(const std::vector<GatewayAddress>& regions) {
@@ -309,7 +331,7 @@ size_t ClientImpl::CarryOut() {
     CallsOutput output = std::exchange(output_, {});
     Meet(output.regions);
     for (const Incarnation region : output.greet) {
-      links_->Send(region, EncodeRequest(0, HelloRequest{}));
+      links_->Send(region, EncodeRequest(0, HelloRequest{}, {}, {}, *token_));
     }
     for (CallsOutput::Send& inquiry : output.inquiries) {
       links_->Send(inquiry.region, std::move(inquiry.bytes));

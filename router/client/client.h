@@ -24,8 +24,10 @@
 #include "core/messaging/values/record.h"
 #include "core/messaging/values/sync_page.h"
 #include "core/messaging/values/table_digest.h"
+#include "core/security/identity.h"
 #include "core/status.h"
 #include "core/time.h"
+#include "core/tls/tls.h"
 #include "router/wire/new_account.h"
 #include "router/wire/views.h"
 
@@ -55,6 +57,10 @@ struct ClientOptions {
   std::function<void(const std::string& from_region, const std::string& to_region, Uin)> on_moved;
   // Never moves to another node of a region. It is for tools that examine one node.
   bool is_pinned = false;
+  // If `tls.ca` is set, every connection uses TLS. A user needs no certificate of its own. If it is
+  // not set, the process's TLS is used, if there is any (core/tls/security.h).
+  core::TlsFiles tls = {};
+  std::string token = {};  // A JWT, for a cluster with [auth].
 };
 
 class Client {
@@ -199,6 +205,17 @@ class Client {
   // Works for up to `wait`; returns when something was called back or the time is over.
   virtual void Poll(core::Duration wait) = 0;
   virtual size_t in_flight() const = 0;
+
+  // ---- Authentication (docs/security.md).
+  // Calls that start from now on use this token. Those in flight keep theirs, and fail with
+  // kUnauthenticated when that one expires or is revoked.
+  virtual void SetToken(std::string /*token*/) {}
+  // Asks a region whether this operator may begin an action that needs `role`, and has the answer
+  // recorded in the audit log. Returns kRefused or kUnauthenticated if not.
+  virtual Status Authorize(const std::string& at, const std::string& /*action*/,
+                           core::Role /*role*/) {
+    return JournalOf(at).status();
+  }
 };
 
 }  // namespace homeport::router

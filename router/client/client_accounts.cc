@@ -94,6 +94,15 @@ Result<AccountView> ClientImpl::CreateGroup(const std::string& name, const std::
 }
 
 void ClientImpl::CreateAsync(const NewAccount& account, CreatedCallback callback) {
+  const auto done = [this, callback = std::move(callback)](const Result<AccountView>& made) {
+    calls_.set_token(token_);  // What the caller starts next is not part of this creation.
+    callback(made);
+  };
+  WithToken(account.token.empty() ? token_ : std::make_shared<const std::string>(account.token),
+            [&] { BeginCreation(account, done); });
+}
+
+void ClientImpl::BeginCreation(const NewAccount& account, CreatedCallback callback) {
   const auto creation =
       std::make_shared<Creation>(Creation{account, Deadline(), std::move(callback)});
   Result<GatewayAddress> home = RegionNamed(account.home_region);

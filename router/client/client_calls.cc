@@ -302,6 +302,13 @@ Result<std::vector<core::JournalRecord>> ClientImpl::JournalOf(const std::string
   return records;
 }
 
+Status ClientImpl::Authorize(const std::string& at, const std::string& action, core::Role role) {
+  ASSIGN_OR_RETURN(const GatewayAddress asked, RegionNamed(at));
+  const core::JournalPlace after_all{Incarnation(UINT16_MAX), UINT64_MAX};
+  const JournalRequest request{after_all, role > core::Role::kViewer ? action : "", role};
+  return Ask<JournalPage>(Fixed(asked.incarnation), request, Deadline()).status();
+}
+
 Result<std::vector<core::ListedConflict>> ClientImpl::ConflictsOf(const std::string& at) {
   ASSIGN_OR_RETURN(const GatewayAddress asked, RegionNamed(at));
   std::vector<core::ListedConflict> conflicts;

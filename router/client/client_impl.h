@@ -110,8 +110,20 @@ class ClientImpl : public Client {
                  std::vector<RecordsPlace> records) override;
   void Poll(core::Duration wait) override;
   size_t in_flight() const override { return callbacks_.size() + later_.size(); }
+  void SetToken(std::string token) override;
+  Status Authorize(const std::string& at, const std::string& action, core::Role role) override;
 
  private:
+  using Token = std::shared_ptr<const std::string>;
+  // Runs `act` so that the calls it starts carry `token`. The steps of one operation keep the token
+  // with which it began.
+  template <class Act>
+  void WithToken(const Token& token, const Act& act) {
+    calls_.set_token(token);
+    act();
+    calls_.set_token(token_);
+  }
+
   // ---- client.cc
   // Runs one call until it finishes, all others with it. An answer of another kind is kBadRequest.
   template <class Answer>
@@ -123,7 +135,8 @@ class ClientImpl : public Client {
              std::function<void(const Result<Answer>&)> then);
   // Runs `act` as a callback, after that time.
   void Later(core::Duration wait, std::function<void()> act) {
-    later_.emplace(Now() + wait, std::move(act));
+    later_.emplace(Now() + wait,
+                   [this, token = calls_.token(), act = std::move(act)] { WithToken(token, act); });
   }
   size_t DoWhatIsDue();
   // One turn: sends, waits for up to `wait`, receives, calls back. Returns what was called back.
@@ -147,6 +160,7 @@ class ClientImpl : public Client {
   struct Creation;
   using CreationPtr = std::shared_ptr<Creation>;
   Result<AccountView> Make(const NewAccount& account);
+  void BeginCreation(const NewAccount& account, CreatedCallback callback);
   // Asks; the creation goes on with `then`, or has failed.
   template <class Answer>
   void Next(const CreationPtr& creation, const Route& route, RequestBody body,
@@ -198,6 +212,7 @@ class ClientImpl : public Client {
   std::optional<CallId> awaited_;  // of the blocking call that runs
   std::optional<Result<ResponseBody>> awaited_answer_;
   uint64_t next_client_message_;
+  Token token_;
 };
 
 // The answer that was asked for, or why there is none.
@@ -212,8 +227,8 @@ template <class Answer>
 void ClientImpl::Start(const Route& route, RequestBody body, core::Instant deadline,
                        std::function<void(const Result<Answer>&)> then) {
   const CallId call = calls_.Start(Now(), route, std::move(body), deadline, &output_);
-  callbacks_.emplace(call, [then = std::move(then)](const Result<ResponseBody>& answer) {
-    then(Expected<Answer>(answer));
+  callbacks_.emplace(call, [this, token = calls_.token(), then = std::move(then)](const Result<ResponseBody>& answer) {
+    WithToken(token, [&] { then(Expected<Answer>(answer)); });
   });
 }
 

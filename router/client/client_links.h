@@ -25,6 +25,8 @@ class ClientLinks {
   virtual void Wait(core::Duration wait) = 0;
   // Tells `calls` what has come, and which connections were lost and made, since the last time.
   virtual void Receive(Calls* calls, CallsOutput* out) = 0;
+  // The token with which the links' own requests are sent.
+  virtual void SetToken(const std::shared_ptr<const std::string>&) {}
 };
 
 }  // namespace homeport::router

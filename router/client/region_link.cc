@@ -28,6 +28,7 @@ RegionLinkOptions LinkBetween(const core::ClusterConfig& config, const std::stri
   RegionLinkOptions options;
   options.address = {to.name, to.incarnation, config.SeenFrom(from, to.gateway),
                      config.NodesSeenFrom(from, to)};
+  options.expected.region = to.DirectoryName();
   options.reach = [&config, from](const std::string& endpoint) {
     return config.SeenFrom(from, endpoint);
   };
@@ -78,7 +79,7 @@ Status RegionLink::Open(size_t node, std::unique_ptr<core::DealerSocket> socket)
     };
     ASSIGN_OR_RETURN(
         socket, core::DealerSocket::Connect(context_, opened.endpoint, kResponseBytesMax, when_down,
-                                            identity, watch));
+                                            identity, watch, options_.expected));
   }
   opened.socket = std::move(socket);
   if (options_.watch) options_.watch(*opened.socket, *opened.reconnects);
@@ -176,7 +177,8 @@ RegionLink::Change RegionLink::Turn() {
   if (!has_nodes_) return std::exchange(change_, {});
   for (const size_t node : choice_.Turn(now)) {
     if (nodes_[node].socket == nullptr && !Open(node).ok()) continue;
-    nodes_[node].socket->Send({SharedBytes(EncodeRequest(kPingNumber, HelloRequest{}))});
+    const std::string token = options_.token ? options_.token() : "";
+    nodes_[node].socket->Send({SharedBytes(EncodeRequest(kPingNumber, HelloRequest{}, {}, {}, token))});
   }
   return std::exchange(change_, {});
 }

@@ -37,6 +37,9 @@ struct RegionLinkOptions {
   // Called for each new socket, so that the owner can wait for both arguments. They live as long as
   // the link does.
   std::function<void(core::DealerSocket&, core::Reconnects&)> watch = nullptr;
+  core::ExpectedPeer expected = {core::ExpectedPeer::Kind::kGateway};
+  // Returns the token for pings, which keeps an idle connection authenticated. Null: none.
+  std::function<std::string()> token = nullptr;
 };
 
 // Returns the options with which a process of region `from` reaches region `to`. `config` must

@@ -25,7 +25,7 @@ class LocalReads {
   LocalReads(const core::ClusterConfig* config, const core::StoreView* store)
       : shards_(config->shards),
         names_(&config->messaging.handles),
-        sync_{config->shards, core::SnapshotKey::FromSecret(config->secret)},
+        sync_{config->shards, core::SyncKeyOf(*config)},
         store_(store) {}
 
   ResolvedAnswer Resolve(const ResolveRequest& request) const;

@@ -4,6 +4,8 @@
 #include <memory>
 #include <string>
 
+#include "core/config/config.h"
+#include "core/messaging/values/snapshot.h"
 #include "core/net/zmtp_router.h"
 #include "router/wire/client_peers.h"
 #include "router/wire/wire.h"
@@ -13,10 +15,19 @@ namespace homeport::router {
 // The socket serves DEALER and REQ clients with any identity. Returns kIo if `endpoint` is in use.
 inline core::Result<std::unique_ptr<core::ZmtpRouter>> ListenForClients(
     const std::string& endpoint, uint64_t message_bytes_max = kRequestBytesMax) {
+  const bool checks_tokens = core::ProcessSecurity().tokens != nullptr;
   return core::ZmtpRouter::Listen({.endpoint = endpoint,
                                    .message_bytes_max = message_bytes_max,
                                    .identity_bytes_max = kPeerBytesMax,
-                                   .serves_req = true});
+                                   .serves_req = true,
+      .proof = checks_tokens ? core::PeerProof::kByOwner : core::PeerProof::kNone});
 }
+
+// Returns kBadRequest if the configuration asks for TLS or tokens that the process has not set up.
+core::Status CheckProcessSecurity(const core::ClusterConfig& config);
+
+// Tells the socket if a message of a stranger proves who that is.
+void VouchIfProven(const core::Security& security, const core::SnapshotKey& sealing_key,
+                   const core::PeerId& peer, const core::Frames& message, core::ZmtpRouter* socket);
 
 }  // namespace homeport::router

@@ -72,6 +72,8 @@ void AddWhyGatewayIsSilent(const HttpFrontOptions& options, ResponseBody* body) 
 ForwarderOptions ForwarderOptionsOf(const core::ClusterConfig& config, Incarnation self) {
   ForwarderOptions options;
   options.self = self;
+  // Each WebSocket then also holds a request that watches its token.
+  if (config.security.auth.is_on()) options.own_upstream.held_max *= 2;
   for (const core::RegionConfig& region : config.regions)
     options.regions.insert(region.incarnation);
   return options;
@@ -156,8 +158,8 @@ Status FrontHub::Connect(Incarnation region) {
   return {};
 }
 
-uint64_t FrontHub::Ask(const RequestBody& request, WhenMoved when_moved, Answered answered) {
-  const uint64_t number = forwarder_.Ask(SteadyNow(), request, when_moved, &output_);
+uint64_t FrontHub::Ask(const RequestBody& request, WhenMoved when_moved, Answered answered, std::string_view token) {
+  const uint64_t number = forwarder_.Ask(SteadyNow(), request, when_moved, &output_, token);
   answered_.emplace(number, std::move(answered));
   asio::post(io, [this] { CarryOut(); });
   return number;

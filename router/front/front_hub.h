@@ -18,6 +18,8 @@
 #include <unordered_map>
 #include <unordered_set>
 
+#include "core/net/stranger_list.h"
+#include "core/tls/security.h"
 #include "router/api/forwarder.h"
 #include "router/front/account_maker.h"
 #include "router/front/http_front.h"
@@ -28,6 +30,8 @@ namespace homeport::router {
 // How long an HTTP or WebSocket connection may be idle, and how long closing one may take.
 inline constexpr std::chrono::seconds kQuietMax{60};
 inline constexpr std::chrono::seconds kCloseMax{2};
+
+inline constexpr size_t kHttpStrangersMax = 4096;
 
 struct FrontMeters {
   explicit FrontMeters(const HttpFrontOptions& options);
@@ -64,7 +68,7 @@ class FrontHub {
   // To the own region, before all else; others are connected to when they are needed.
   core::Status Connect();
   // `answered` is called later, once, unless it is cancelled.
-  uint64_t Ask(const RequestBody& request, WhenMoved when_moved, Answered answered);
+  uint64_t Ask(const RequestBody& request, WhenMoved when_moved, Answered answered, std::string_view token = {});
   void Cancel(uint64_t number);
   // `answered` is called once.
   void Make(NewAccount account, Answered answered);
@@ -74,6 +78,13 @@ class FrontHub {
   std::optional<std::string> AllowedOrigin(std::string_view origin) const;
 
   const HttpFrontOptions options;
+  const core::Security security = core::ProcessSecurity();
+  // The connections that have not yet shown a valid token or, without [auth], sent a request, and
+  // their sockets. They are empty without TLS and tokens, and outlive the handlers of `io`.
+  core::StrangerList strangers{kHttpStrangersMax};
+  std::unordered_map<uint64_t, std::pair<int, uint64_t>> stranger_sockets;  // With their inodes.
+  uint64_t last_stranger = 0;
+  uint64_t unfinished_bytes = 0;  // Of the request bodies that are being read.
   FrontMeters meters;
   KeyedBuckets addresses;
   std::unordered_map<uint64_t, size_t> connections_of;  // by address; outlives the handlers of `io`

@@ -20,6 +20,7 @@
 #include "router/front/client_listener.h"
 #include "router/front/gateway_door.h"
 #include "router/front/http_front.h"
+#include "router/wire/access_rule.h"
 #include "router/wire/client_peers.h"
 #include "router/wire/renumber.h"
 #include "router/wire/sealed_identity.h"
@@ -53,11 +54,11 @@ class GatewayHostImpl final : public GatewayHost {
 
   Status Connect(core::Context& context) {
     const std::string& upstream = options_.config.FindRegion(options_.region)->gateway;
-    const auto key = core::SnapshotKey::FromSecret(options_.config.secret);
+    RETURN_IF_ERROR(CheckProcessSecurity(options_.config));
     ASSIGN_OR_RETURN(clients_, ListenForClients(options_.endpoint));
     RegionLinkOptions link =
         LinkBetween(options_.config, options_.region, *options_.config.FindRegion(options_.region));
-    link.new_identity = SealedIdentities(key, SealedRole::kFront);
+    link.new_identity = SealedIdentities(sealing_key_, SealedRole::kFront);
     link.watch = WatchWith(&poller_);
     ASSIGN_OR_RETURN(upstream_, RegionLink::Connect(context, std::move(link)));
     poller_.Add(clients_->pollable());
@@ -99,6 +100,8 @@ class GatewayHostImpl final : public GatewayHost {
     for (int i = 0; i < kTakenPerTurn && clients_->Receive(&id, &frames); ++i) {
       const auto peer = ClientPeerOf(id);
       const bool sane = peer && frames.size() == 1;
+      VouchIfProven(security_, sealing_key_, id, frames, clients_.get());
+      if (sane && RefusesToken(*peer, frames[0].view())) continue;
       door_.SetCongested(*unsent_bytes_ >= kUnsentBytesMax);
       door_.OnRequest(now, peer.value_or(ClientPeer()),
                       sane ? std::string(frames[0].view()) : std::string(), &output_);
@@ -119,6 +122,21 @@ class GatewayHostImpl final : public GatewayHost {
     SendRequests();
     SendReplies();
     output_ = {};
+  }
+  // A request without a token would be taken for this process's own, so it is not passed on.
+  bool RefusesToken(ClientPeer peer, std::string_view bytes) {
+    if (security_.tokens == nullptr) return false;
+    const DecodedRequest request = DecodeRequest(bytes);
+    if (request.status.ok() && RuleOf(request.body).is_public) return false;
+    const Status why =
+        request.status.ok() ? security_.tokens->Verify(request.token).status() : request.status;
+    if (why.ok()) return false;
+    if (const auto refusal = core::RefusalOf(why)) {
+      security_.Refuse(*refusal, *clients_->caller(), DescribeRequest(request.body, options_.config),
+                       why.ToString());
+    }
+    output_.replies.push_back({peer, EncodeResponse(request.number.value_or(0), why)});
+    return true;
   }
   void TakeReport(const std::string& bytes) {
     const auto response = DecodeResponse(bytes);
@@ -195,6 +213,8 @@ class GatewayHostImpl final : public GatewayHost {
   }
 
   const GatewayHostOptions options_;
+  const core::Security security_ = core::ProcessSecurity();
+  const core::SnapshotKey sealing_key_ = core::SealingKeyOf(options_.config);
   const std::shared_ptr<prometheus::Registry> registry_ = std::make_shared<prometheus::Registry>();
   GatewayDoor door_;
   DoorOutput output_;

@@ -22,9 +22,14 @@
 #include "core/net/listen_address.h"
 #include "router/api/api.h"
 #include "router/api/http_rules.h"
+#include "router/api/stream_session.h"
+#include "router/front/client_listener.h"
+#include "router/front/connection_place.h"
 #include "router/front/front_hub.h"
+#include "router/front/front_socket.h"
 #include "router/front/websocket_stream.h"
 #include "router/requests/token_bucket.h"
+#include "router/wire/access_rule.h"
 
 namespace homeport::router {
 
@@ -44,7 +49,10 @@ namespace {
 
 constexpr size_t kHeadBytesMax = 8 << 10;
 constexpr size_t kBufferBytesMax = 16 << 10;  // of what is read and not yet parsed
-constexpr size_t kConnectionsPerRate = 100;   // of one address, for each of api_rate
+// The bodies that are being read may have this many bytes together. Small ones get twice the room,
+// so that large ones cannot lock them out.
+constexpr uint64_t kUnfinishedBytesMax = 128 << 20;
+constexpr uint64_t kSmallBodyBytes = 16 << 10;
 constexpr auto kShutdownMax = std::chrono::milliseconds(500);
 constexpr size_t kLingerBytesMax = 4 << 20;
 constexpr size_t kReadAheadBytes = 512;  // at once, while a request is held
@@ -69,58 +77,25 @@ uint64_t AddressOf(const tcp::socket& socket) {
   return network;
 }
 
-// One of the streams or connections, as long as it lives.
-class Counted {
- public:
-  explicit Counted(prometheus::Gauge& gauge) : gauge_(gauge) { gauge_.Increment(); }
-  ~Counted() { gauge_.Decrement(); }
-  Counted(const Counted&) = delete;
-  Counted& operator=(const Counted&) = delete;
-
- private:
-  prometheus::Gauge& gauge_;
-};
-
-// A connection's place among all, and among those of its address.
-class Place {
- public:
-  Place(FrontHub* hub, uint64_t address)
-      : hub_(hub), address_(address), counted_(hub->meters.connections) {
-    ++hub_->connections_of[address_];
-  }
-  ~Place() {
-    if (--hub_->connections_of[address_] == 0) hub_->connections_of.erase(address_);
-  }
-  static bool IsLeft(const FrontHub& hub, uint64_t address) {
-    const auto open = static_cast<size_t>(hub.meters.connections.Value());
-    const auto own = hub.connections_of.find(address);
-    const size_t own_max = kConnectionsPerRate * hub.options.config.api_rate;
-    return open < hub.options.connections_max &&
-           (own_max == 0 || own == hub.connections_of.end() || own->second < own_max);
-  }
-
- private:
-  FrontHub* const hub_;
-  const uint64_t address_;
-  const Counted counted_;
-};
-
 // ---- HTTP
 
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(FrontHub* hub, tcp::socket socket, uint64_t address)
       : hub_(hub),
-        place_(std::make_shared<Place>(hub, address)),
-        stream_(std::move(socket)),
+        place_(std::make_shared<ConnectionPlace>(hub, address, socket.native_handle())),
+        stream_(std::move(socket), &hub->security),
         bucket_(hub->options.config.api_rate, &hub->addresses, address) {}
+  ~Connection() { hub_->unfinished_bytes -= unfinished_bytes_; }
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
 
   void Read() {
     buffer_.shrink_to_fit();
     parser_.emplace();
     parser_->header_limit(kHeadBytesMax);
     parser_->body_limit(kApiBodyBytesMax);
-    stream_.expires_after(kQuietMax);
+    Tcp().expires_after(place_->is_stranger() ? kAuthenticateWithin : kQuietMax);
     is_head_ = false;
     origin_.clear();
     ReadHead(0);
@@ -177,13 +152,44 @@ class Connection : public std::enable_shared_from_this<Connection> {
                               LinesOf(head, http::field::content_encoding)})) {
       return RefuseAndClose(refused->http_status, refused->status);
     }
+    token_status_ = CheckToken(head);
     if (parser_->is_done()) return OnRead(failed);
+    const uint64_t size = parser_->content_length().value_or(kApiBodyBytesMax);
+    if (!token_status_.ok() && size > kSmallBodyBytes) {
+      CountRefusal(token_status_);
+      return RefuseAndClose(HttpStatusOf(token_status_.code()), token_status_);
+    }
+    if (hub_->unfinished_bytes + size > kUnfinishedBytesMax * (size > kSmallBodyBytes ? 1 : 2)) {
+      hub_->security.Refuse(core::Refusal::kLimit, stream_.caller(), "send an HTTP request",
+                            "too many requests are unfinished");
+      return RefuseAndClose(429, Status::Overloaded(1000, "too many requests are being received here; try again"));
+    }
+    hub_->unfinished_bytes += unfinished_bytes_ = size;
     if (head.version() < 11 || !beast::iequals(head[http::field::expect], "100-continue")) {
       return ReadBody();
     }
     // If that fails the read does, too.
     asio::async_write(stream_, asio::buffer(kContinue),
                       [self = shared_from_this()](error_code, size_t) { self->ReadBody(); });
+  }
+  Status CheckToken(const Request& head) {
+    core::Authenticator* const tokens = hub_->security.tokens.get();
+    Status status = tokens != nullptr ? tokens->Verify(TokenOf(head)).status() : Status();
+    if (status.ok() && place_->is_stranger()) {
+      place_->Vouch();
+      Tcp().expires_after(kQuietMax);
+    }
+    return status;
+  }
+  std::string_view TokenOf(const Request& head) const {
+    if (hub_->security.tokens == nullptr) return {};
+    return BearerTokenOf(View(head[http::field::authorization]));
+  }
+  // The record leaves the path out, because a careless client may have put a token there.
+  void CountRefusal(const Status& why) {
+    if (const auto refusal = core::RefusalOf(why)) {
+      hub_->security.Refuse(*refusal, stream_.caller(), "send an HTTP request", why.ToString());
+    }
   }
   void ReadBody() {
     http::async_read(
@@ -192,6 +198,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
   }
 
   void OnRead(error_code failed) {
+    hub_->unfinished_bytes -= std::exchange(unfinished_bytes_, 0);
+    if (failed == beast::error::timeout && place_->is_stranger()) {
+      hub_->security.Refuse(core::Refusal::kLimit, {}, "connect to the HTTP API",
+                            "it was not authenticated in time");
+    }
     if (!failed) return Handle(parser_->release());
     const bool is_http =
         failed.category() == http::make_error_code(http::error::bad_target).category();
@@ -221,7 +232,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Handle(const Request& request) {
     hub_->meters.requests.Increment();
     version_ = request.version();
-    keep_alive_ = request.keep_alive();
+    keep_alive_ = request.keep_alive() && !place_->IsOverdue();
     is_head_ = request.method() == http::verb::head;
     const auto origin = hub_->AllowedOrigin(View(request[http::field::origin]));
     origin_ = origin.value_or("");
@@ -244,6 +255,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
     }
     auto read =
         ReadApiRequest(is_head_ ? "GET" : View(request.method_string()), target, request.body());
+    const auto* body = std::get_if<RequestBody>(&read);
+    if (!token_status_.ok() && !(body != nullptr && RuleOf(*body).is_public)) {
+      CountRefusal(token_status_);
+      return Refuse(HttpStatusOf(token_status_.code()), token_status_);
+    }
     if (const auto* refused = std::get_if<ApiError>(&read)) {
       return Refuse(refused->http_status, refused->status, refused->allow);
     }
@@ -252,27 +268,27 @@ class Connection : public std::enable_shared_from_this<Connection> {
       self->OnAnswer(body, forwarded_to);
     };
     if (auto* account = std::get_if<NewAccount>(&read)) {
+      account->token = TokenOf(request);
       return hub_->Make(std::move(*account), answered);
     }
     const auto& asked = std::get<RequestBody>(read);
     const bool goes_itself = beast::iequals(request[kForwardField], "no");
-    number_ = hub_->Ask(asked, goes_itself ? WhenMoved::kTell : WhenMoved::kForward, answered);
+    number_ = hub_->Ask(asked, goes_itself ? WhenMoved::kTell : WhenMoved::kForward, answered, TokenOf(request));
     if (WaitOf(asked) > core::Duration(0)) Watch();
   }
 
   // Who waits for news and hangs up is to hold nothing. That shows by reading alone; what is read
   // is of his next request, which waits in the buffer.
   void Watch() {
-    stream_.socket().async_wait(tcp::socket::wait_read,
+    Tcp().socket().async_wait(tcp::socket::wait_read,
                                 [self = shared_from_this(), number = number_](error_code failed) {
                                   if (!failed && self->number_ == number) self->ReadAhead();
                                 });
   }
   void ReadAhead() {
     error_code failed;
-    stream_.socket().non_blocking(true, failed);
     const size_t room = std::min(kReadAheadBytes, buffer_.max_size() - buffer_.size());
-    if (!failed) buffer_.commit(stream_.socket().read_some(buffer_.prepare(room), failed));
+    buffer_.commit(stream_.ReadNow(buffer_.prepare(room), failed));
     const bool is_gone = failed && failed != asio::error::would_block;
     const bool is_full = buffer_.size() == buffer_.max_size();
     if (!is_gone && !is_full) return Watch();
@@ -288,7 +304,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     home_ = hub_->options.config.FindRegion(forwarded_to);
     if (home_ != nullptr) hub_->meters.forwarded.Increment();
     error_code ignored;
-    stream_.socket().cancel(ignored);  // Watch
+    Tcp().socket().cancel(ignored);  // Watch
     if (const auto* status = std::get_if<Status>(&body)) {
       return Refuse(HttpStatusOf(status->code()), *status);
     }
@@ -323,6 +339,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
       reply.set(http::field::allow,
                 allow.find("GET") == std::string::npos ? allow : allow + ", HEAD");
     }
+    if (http_status == 401) {
+      const bool has_token = core::RefusalOf(why) != core::Refusal::kNoToken;
+      reply.set(http::field::www_authenticate, has_token ? R"(Bearer error="invalid_token")" : "Bearer");
+    }
     if (http_status == 426) {
       reply.set(http::field::upgrade, "websocket");
       reply.set(http::field::connection, keep_alive_ ? "upgrade" : "upgrade, close");
@@ -336,13 +356,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
     Reply reply = MakeReply(204, "", "");
     reply.set(http::field::access_control_allow_methods, "GET, POST, PUT, DELETE");
     reply.set(http::field::access_control_allow_headers,
-              fmt::format("Content-Type, {}", kForwardField));
+              fmt::format("Authorization, Content-Type, {}", kForwardField));
     reply.set(http::field::access_control_max_age, "600");
     Write(std::move(reply));
   }
   void Write(Reply reply) {
     reply_.emplace(std::move(reply));
-    stream_.expires_after(kQuietMax);
+    Tcp().expires_after(kQuietMax);
     http::async_write(stream_, *reply_, [self = shared_from_this()](error_code failed, size_t) {
       self->reply_.reset();
       if (failed) return;
@@ -353,23 +373,25 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Closing at once, with bytes of the client's unread, would take back what it was told.
   void Shut() {
     error_code ignored;
-    stream_.socket().shutdown(tcp::socket::shutdown_send, ignored);
+    stream_.SayClose();
+    Tcp().socket().shutdown(tcp::socket::shutdown_send, ignored);
     buffer_.clear();
-    stream_.expires_after(kCloseMax);
+    Tcp().expires_after(kCloseMax);
     Linger(0);
   }
   void Linger(size_t taken) {
     if (taken > kLingerBytesMax) return;
-    stream_.async_read_some(buffer_.prepare(kHeadBytesMax),
+    Tcp().async_read_some(buffer_.prepare(kHeadBytesMax),
                             [self = shared_from_this(), taken](error_code failed, size_t size) {
                               if (!failed) self->Linger(taken + size);
                             });
   }
+  beast::tcp_stream& Tcp() { return stream_.next_layer(); }
   static std::string_view View(beast::string_view text) { return {text.data(), text.size()}; }
 
   FrontHub* const hub_;
-  const std::shared_ptr<Place> place_;
-  beast::tcp_stream stream_;
+  const std::shared_ptr<ConnectionPlace> place_;
+  FrontSocket stream_;
   beast::flat_buffer buffer_{kBufferBytesMax};
   std::optional<http::request_parser<http::string_body>> parser_;
   std::optional<Reply> reply_;
@@ -377,6 +399,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   uint64_t number_ = 0;                       // of what is asked and not answered
   const core::RegionConfig* home_ = nullptr;  // to which the request was passed on
   std::string origin_;
+  Status token_status_;  // Of the request that is being read.
+  uint64_t unfinished_bytes_ = 0;
   unsigned version_ = 11;
   bool keep_alive_ = false;
   bool is_head_ = false;  // the request's method
@@ -398,6 +422,7 @@ class HttpFrontThread final : public HttpFront {
   }
 
   Status Listen() {
+    RETURN_IF_ERROR(CheckProcessSecurity(hub_.options.config));
     RETURN_IF_ERROR(hub_.Connect());
     const auto where = core::SplitHostPort(hub_.options.address);
     if (!where) return Failed("expected HOST:PORT");
@@ -434,11 +459,12 @@ class HttpFrontThread final : public HttpFront {
     for (OpenStream* stream : hub_.streams) stream->CloseForShutdown();
   }
   void Accept() {
+    if (!ConnectionPlace::MakeRoomForStranger(&hub_)) return AcceptLater(false);
     acceptor_.async_accept([this](error_code failed, tcp::socket socket) {
       if (failed == asio::error::operation_aborted) return;
       if (failed) return AcceptLater();
       const uint64_t address = AddressOf(socket);
-      if (!Place::IsLeft(hub_, address) || core::IsReservedDescriptor(socket.native_handle())) {
+      if (!ConnectionPlace::IsLeft(hub_, address) || core::IsReservedDescriptor(socket.native_handle())) {
         hub_.meters.refused.Increment();
       } else {
         socket.set_option(tcp::no_delay(true), failed);  // news must not wait behind an answer
@@ -448,11 +474,11 @@ class HttpFrontThread final : public HttpFront {
     });
   }
   // Out of descriptors: some must be closed first.
-  void AcceptLater() {
-    hub_.meters.refused.Increment();
+  void AcceptLater(bool is_refusal = true) {
+    if (is_refusal) hub_.meters.refused.Increment();
     accept_again_.expires_after(kAcceptAgainAfter);
     accept_again_.async_wait([this](error_code failed) {
-      if (!failed) Accept();
+      if (!failed && acceptor_.is_open()) Accept();
     });
   }
   void Tick() {

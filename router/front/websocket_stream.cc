@@ -24,10 +24,11 @@ using core::SteadyNow;
 namespace {
 
 constexpr auto kHandshakeMax = std::chrono::seconds(10);
+constexpr size_t kAuthMessageBytesMax = 2 * core::kTokenTextMax;
 
 class Stream final : public OpenStream, public std::enable_shared_from_this<Stream> {
  public:
-  Stream(FrontHub* hub, std::shared_ptr<void> place, beast::tcp_stream stream,
+  Stream(FrontHub* hub, std::shared_ptr<ConnectionPlace> place, FrontSocket stream,
          const ConnectionBucket& bucket)
       : hub_(hub),
         place_(std::move(place)),
@@ -49,7 +50,9 @@ class Stream final : public OpenStream, public std::enable_shared_from_this<Stre
     // The stream's own time-outs take over: a ping each half of idle_timeout.
     beast::get_lowest_layer(socket_).expires_never();
     socket_.set_option(websocket::stream_base::timeout{kHandshakeMax, kQuietMax, true});
-    socket_.read_message_max(kApiBodyBytesMax);
+    if (core::Authenticator* tokens = hub_->security.tokens.get()) {
+      session_.RequireToken(SteadyNow(), tokens);
+    }
     socket_.auto_fragment(false);
     socket_.set_option(websocket::stream_base::decorator([](websocket::response_type& response) {
       response.set(http::field::date, HttpDate(core::WallNow()));
@@ -57,12 +60,14 @@ class Stream final : public OpenStream, public std::enable_shared_from_this<Stre
     socket_.async_accept(request, [self = shared_from_this()](error_code failed) {
       if (failed) return;
       self->hub_->streams.insert(self.get());
+      self->Arm();
       self->Read();
     });
   }
 
  private:
   void Read() {
+    socket_.read_message_max(session_.needs_token() ? kAuthMessageBytesMax : kApiBodyBytesMax);
     socket_.async_read(buffer_, [self = shared_from_this()](error_code failed, size_t) {
       if (failed) return self->Gone();
       self->OnMessage();
@@ -81,6 +86,7 @@ class Stream final : public OpenStream, public std::enable_shared_from_this<Stre
     }
     buffer_.clear();
     buffer_.shrink_to_fit();
+    if (!session_.needs_token()) place_->Vouch();
     CarryOut(out);
   }
   void CarryOut(StreamOutput& out) {
@@ -96,9 +102,13 @@ class Stream final : public OpenStream, public std::enable_shared_from_this<Stre
                                           const ResponseBody& body, core::Incarnation) {
                                         if (const auto self = weak.lock())
                                           self->OnAnswer(token, body);
-                                      });
+                                      }, session_.bearer_token());
     }
     for (std::string& text : out.sends) texts_.push_back(std::move(text));
+    if (const auto refusal = out.refusal ? core::RefusalOf(*out.refusal) : std::nullopt) {
+      hub_->security.Refuse(*refusal, socket_.next_layer().caller(), "use a WebSocket",
+                            out.refusal->ToString());
+    }
     Count();
     Write();
     if (out.close) Close(*out.close);
@@ -130,12 +140,12 @@ class Stream final : public OpenStream, public std::enable_shared_from_this<Stre
   }
   void Arm() {
     const auto due = session_.NextDeadline();
-    if (!due || armed_ || closing_) return;
-    armed_ = true;
+    if (!due || *due >= armed_for_ || closing_) return;
+    armed_for_ = *due;
     timer_.expires_after(std::max(core::Duration(0), *due - SteadyNow()));
     timer_.async_wait([self = shared_from_this()](error_code failed) {
-      self->armed_ = false;
       if (failed || self->closing_) return;
+      self->armed_for_ = core::Instant::max();
       StreamOutput out;
       self->session_.Tick(SteadyNow(), &out);
       self->CarryOut(out);
@@ -165,22 +175,22 @@ class Stream final : public OpenStream, public std::enable_shared_from_this<Stre
   }
 
   FrontHub* const hub_;
-  const std::shared_ptr<void> place_;
-  websocket::stream<beast::tcp_stream, false> socket_;
+  const std::shared_ptr<ConnectionPlace> place_;
+  websocket::stream<FrontSocket, false> socket_;
   beast::flat_buffer buffer_;
   StreamSession session_;
   asio::steady_timer timer_;
   std::unordered_map<uint64_t, uint64_t> numbers_;  // upstream's, by the session's token
   std::deque<std::string> texts_;
+  core::Instant armed_for_ = core::Instant::max();
   uint64_t limited_ = 0;
   bool writing_ = false;
-  bool armed_ = false;
   bool closing_ = false;
 };
 
 }  // namespace
 
-void ServeWebSocket(FrontHub* hub, std::shared_ptr<void> place, beast::tcp_stream stream,
+void ServeWebSocket(FrontHub* hub, std::shared_ptr<ConnectionPlace> place, FrontSocket stream,
                     const ConnectionBucket& bucket,
                     const http::request<http::string_body>& request) {
   std::make_shared<Stream>(hub, std::move(place), std::move(stream), bucket)->Start(request);

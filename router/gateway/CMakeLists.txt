@@ -1,1 +1,1 @@
-homeport_folder(USES replicator router/directory router/requests)
+homeport_folder(USES replicator router/access)

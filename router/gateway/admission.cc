@@ -26,7 +26,7 @@ Admission::Admission(const GatewayOptions* options, Incarnation self, const core
       region_(*region),
       states_(*states),
       directory_(*directory),
-      sealing_key_(core::SnapshotKey::FromSecret(options->config.secret)) {}
+      sealing_key_(core::SealingKeyOf(options->config)) {}
 
 // ---- commands
 
@@ -80,7 +80,10 @@ struct Admission::ByCommand {
   Status operator()(const core::TakeHandle& command) const {
     RETURN_IF_ERROR(self.directory_.ServedHere(command.user));
     const std::string claimed = self.Claimed(command.user, command.name);
-    if (command.proof == self.ProofOf(claimed, command.claim)) return {};
+    const auto is_sealed_by = [&](const core::SnapshotKey& key) {
+      return command.proof == key.Seal(claimed + std::to_string(command.claim));
+    };
+    if (self.sealing_key_.Accepts(is_sealed_by)) return {};
     return Status::BadRequest("this claim was never given out: reserve the name first");
   }
   // All others change what is their subject's own.

@@ -36,7 +36,7 @@ FollowerOptions FollowerOptionsOf(const GatewayOptions& options, Incarnation sel
 GatewayOutput::Reply::Kind KindOf(const ResponseBody& body) {
   using Kind = GatewayOutput::Reply::Kind;
   if (const auto* status = std::get_if<Status>(&body)) {
-    if (core::IsNotNow(status->code())) return Kind::kNotNow;
+    if (core::IsNotNow(status->code()) || status->code() == core::Code::kUnauthenticated) return Kind::kNotNow;
     return status->code() == core::Code::kMoved ? Kind::kOfOneShard : Kind::kOfAllShards;
   }
   // A name and its account can be in different shards.
@@ -55,13 +55,14 @@ Gateway::Impl::Impl(GatewayOptions o, const core::StoreView* s, const RegionView
       region(r),
       states(&options.config, store),
       directory(&options.config, self, store, &states),
+      authorizer(&options.config, store, &directory, options.tokens.get()),
       admission(&options, self, store, region, &states, &directory),
       reads(&options.config, store),
-      polls(options.long_polls_max),
+      polls(options.long_polls_max * (options.config.security.auth.is_on() ? 2 : 1)),
       arrivals(options.arrivals_max),
       strangers(StrangersOptions{}),
       acknowledgements(options.config.messaging, options.devices_remembered_max),
-      sealing_key(core::SnapshotKey::FromSecret(options.config.secret)),
+      sealing_key(core::SealingKeyOf(options.config)),
       rates(options.config),
       follower(FollowerOptionsOf(options, self)),
       follow_journal(self, options.region),
@@ -90,6 +91,10 @@ void Gateway::Impl::Reply(const Origin& origin, const ResponseBody& body) {
   stats.reply_bytes += bytes.size();
   out->replies.push_back({origin.peer, origin.number, std::move(bytes), KindOf(body)});
   if (status != nullptr) out->replies.back().code = status->code();
+  if (audits.empty()) return;
+  // A redirected request is recorded where it is carried out.
+  const bool is_moved = status != nullptr && status->code() == core::Code::kMoved;
+  FinishAudit(origin, is_moved ? "" : status != nullptr ? status->ToString() : "OK");
 }
 
 void Gateway::Impl::ReplyOnce(const Origin& origin, const ResponseBody& body) {
@@ -118,6 +123,11 @@ Gateway::Gateway(GatewayOptions options, const core::StoreView* store, const Reg
 Gateway::~Gateway() = default;
 
 void Gateway::Receive(Instant now, ClientPeer peer, std::string_view bytes, GatewayOutput* out) {
+  Receive(now, peer, nullptr, bytes, out);
+}
+
+void Gateway::Receive(Instant now, ClientPeer peer, const core::Caller* caller,
+                      std::string_view bytes, GatewayOutput* out) {
   Impl& self = *impl_;
   self.Begin(now, out);
   ++self.stats.requests;
@@ -144,11 +154,14 @@ void Gateway::Receive(Instant now, ClientPeer peer, std::string_view bytes, Gate
     ++self.stats.repeated;
     return;
   }
-  if (Status refused = self.rates.Take(now, peer, request.body); !refused.ok()) {
+  // The limit of a user comes after the check, so that nobody else can use it up.
+  if (Status refused = self.rates.TakeOfConnection(now, peer); !refused.ok()) {
     ++self.stats.limited;
     return self.Reply(origin, refused);
   }
-  if (Status refused = self.CheckAuthority(peer, IssuerOf(request.body)); !refused.ok()) {
+  if (!self.Authorize(origin, caller, &request)) return;
+  if (Status refused = self.rates.TakeOfUser(now, request.body); !refused.ok()) {
+    ++self.stats.limited;
     return self.Reply(origin, refused);
   }
   const auto writer = OwnWriterOf(request.body);

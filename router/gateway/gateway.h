@@ -29,6 +29,8 @@
 #include <vector>
 
 #include "core/config/config.h"
+#include "core/security/audit_record.h"
+#include "core/security/claims.h"
 #include "core/store/store.h"
 #include "core/time.h"
 #include "quorum_queue/protocol/group_orders.h"
@@ -62,6 +64,7 @@ struct GatewayOptions {
   core::Duration states_age_max = std::chrono::milliseconds(100);
   // While a shard is not ready, how old what is known about it may be.
   core::Duration status_age_max = std::chrono::milliseconds(100);
+  std::shared_ptr<core::Authenticator> tokens = {};  // It is needed if `config` has [auth].
 };
 
 // What the gateway asks of its Region.
@@ -123,6 +126,12 @@ struct GatewayOutput {
   // For the queue's keeper.
   std::vector<std::variant<quorum_queue::AddGroupOrder, quorum_queue::DrainGroupOrder>> orders;
   std::vector<core::Duration> command_latencies;  // of commands that were answered, arrival to Done
+  struct Audit {
+    ClientPeer peer;
+    uint64_t number = 0;
+    core::AuditRecord record;
+  };
+  std::vector<Audit> audits;  // Only requests that came with a Caller have any.
 };
 
 struct GatewayStats {
@@ -146,6 +155,9 @@ class Gateway {
   ~Gateway();
 
   void Receive(core::Instant now, ClientPeer peer, std::string_view bytes, GatewayOutput* out);
+  // `caller` is the connection on which the request entered the region. It may be null.
+  void Receive(core::Instant now, ClientPeer peer, const core::Caller* caller,
+               std::string_view bytes, GatewayOutput* out);
   // The transport could not take a reply: the same request is answered anew when it comes again.
   void ReplyRefused(ClientPeer peer, uint64_t number);
   void OnDone(core::Instant now, const replicator::Done& done, GatewayOutput* out);

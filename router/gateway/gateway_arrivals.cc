@@ -34,7 +34,7 @@ void Gateway::Impl::AnswerOrAwaitArrival(const Origin& origin, RequestBody reque
   if (arrivals.full() || has_enough) {
     return Reply(origin, Status::Overloaded(100, "many users move here; try again"));
   }
-  arrivals.Add(*subject, {origin.peer, origin.number, deadline, std::move(request), known});
+  arrivals.Add(*subject, {origin.peer, origin.number, deadline, std::move(request), known, lease});
   repeats.Wait(origin);
 }
 
@@ -42,6 +42,12 @@ void Gateway::Impl::LookAtArrivals(Uin subject) {
   for (Arrivals::Held& held : arrivals.Take(subject)) {
     const Origin origin{held.peer, held.number};
     repeats.StopWaiting(origin);
+    // The user's revocations may have arrived with the user.
+    lease = held.lease;
+    if (const Status ended = CheckLease(origin, lease); !ended.ok()) {
+      Reply(origin, ended);
+      continue;
+    }
     AnswerOrAwaitArrival(origin, std::move(held.request), held.known, held.deadline);
   }
 }

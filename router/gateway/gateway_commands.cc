@@ -6,6 +6,7 @@
 
 #include "core/check.h"
 #include "core/messaging/model/handles.h"
+#include "core/messaging/values/revocation.h"
 
 namespace homeport::router {
 
@@ -81,6 +82,8 @@ void Gateway::Impl::Submit(const Origin& origin, core::Command command, Instant 
   if (const auto* reserve = std::get_if<core::ReserveHandle>(&command)) {
     pending.claimed = admission.Claimed(reserve->owner, reserve->name);
   }
+  const auto* put = std::get_if<core::PutRecord>(&command);
+  if (put != nullptr && put->table == core::kRevocationTable) pending.revokes = put->user;
   repeats.Wait(origin);
   const auto move = admission.MoveAfter(command);
   Execute(std::move(command), std::move(pending));
@@ -127,6 +130,7 @@ void Gateway::OnDone(Instant now, const replicator::Done& done, GatewayOutput* o
     const auto& [user, to] = *pending.follows;
     self.follow_journal.Moved(now, user, self.options.config.FindRegion(to)->name);
   }
+  if (pending.revokes != Uin()) self.polls.Wake(pending.revokes);
   if (pending.sums_up_follows) self.follow_journal.Answered(done.result.status.ok());
   if (pending.answer_of == nullptr) return;
   out->command_latencies.push_back(now - pending.since);

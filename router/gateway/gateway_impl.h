@@ -1,6 +1,7 @@
 // Gateway::Impl: what the parts of the gateway have in common. Only they include this.
 //
 //   gateway.cc                   requests come in, answers go out, time passes
+//   gateway_access.cc            who may ask, and the audit log
 //   gateway_arrivals.cc          requests about who is moving here wait for that
 //   gateway_commands.cc          what is written: checked, executed, answered when it is done
 //   gateway_strangers.cc         what is for receivers not known here waits for a word about them
@@ -20,6 +21,7 @@
 
 #include "core/messaging/values/commands.h"
 #include "core/messaging/values/snapshot.h"
+#include "router/access/authorizer.h"
 #include "router/directory/directory.h"
 #include "router/directory/local_reads.h"
 #include "router/directory/region_states.h"
@@ -50,6 +52,7 @@ struct PendingCommand {
   std::optional<core::Acknowledge> told = {};
   std::optional<core::MoveHome> follows = {};  // ordered by the follow policy
   bool sums_up_follows = false;
+  core::Uin revokes = {};  // The user whose tokens it revokes.
 };
 
 struct Gateway::Impl {
@@ -67,6 +70,14 @@ struct Gateway::Impl {
   // Reply to what waited.
   void Release(const Origin& origin, const ResponseBody& body);
   void ReleaseOnce(const Origin& origin, const ResponseBody& body);
+
+  // ---- access
+  // Sets `lease` and `may_read_bodies`. Returns false if it has refused the request.
+  bool Authorize(const Origin& origin, const core::Caller* caller, DecodedRequest* request);
+  // Returns kUnauthenticated if the token of a request that has waited is no longer valid.
+  core::Status CheckLease(const Origin& origin, const std::optional<core::TokenLease>& held);
+  // Hands out the request's audit record, if it has one. An empty outcome drops it.
+  void FinishAudit(const Origin& origin, std::string outcome);
 
   // ---- arrivals
   bool IsArriving(core::Uin subject, core::MastershipEpoch known) const;
@@ -143,8 +154,6 @@ struct Gateway::Impl {
   void TellShard(const core::Acknowledge& what);
 
   // ---- orders
-  // Returns kRefused if the peer may not send a request that declares this issuer.
-  core::Status CheckAuthority(ClientPeer peer, core::Issuer issuer) const;
   void Answer(const Origin& origin, const AddQueueGroupRequest& request);
   void Answer(const Origin& origin, const DrainQueueGroupRequest& request);
   void Answer(const Origin& origin, const JournalRequest& request);
@@ -158,6 +167,7 @@ struct Gateway::Impl {
   const RegionView* region;
   RegionStates states;
   Directory directory;
+  Authorizer authorizer;
   Admission admission;
   LocalReads reads;
   LongPolls polls;
@@ -175,6 +185,7 @@ struct Gateway::Impl {
   std::map<replicator::Ticket, Origin> digests;
   std::map<replicator::Ticket, Origin> relay_reads;
   std::map<uint64_t, Origin> orders;  // by ticket
+  std::map<Origin, core::AuditRecord> audits;  // Of requests that have no outcome yet.
   uint64_t next_ticket = 1;
   GatewayStats stats;
 
@@ -182,6 +193,8 @@ struct Gateway::Impl {
   core::Instant now;
   core::Uin awaits_group;  // whose message the last read of an inbox stopped before
   GatewayOutput* out = nullptr;
+  std::optional<core::TokenLease> lease;  // Of the request that is being answered.
+  bool may_read_bodies = true;
 };
 
 }  // namespace homeport::router

@@ -7,28 +7,12 @@
 #include "core/messaging/failover/conflicts.h"
 #include "core/messaging/model/operations.h"
 #include "core/messaging/query/queries.h"
-#include "router/wire/sealed_identity.h"
 
 namespace homeport::router {
 
 using core::Instant;
 using core::Status;
 using replicator::Ticket;
-
-Status Gateway::Impl::CheckAuthority(ClientPeer peer, core::Issuer issuer) const {
-  switch (issuer) {
-    case core::Issuer::kClient:
-      return {};
-    case core::Issuer::kOperator:
-      if (IsSealed(sealing_key, SealedRole::kOperator, peer)) return {};
-      return Status::Refused(
-          "an operator's order: it needs the cluster's secret, which "
-          "stands in cluster.toml, and a gateway of the region itself");
-    case core::Issuer::kGateway:
-      break;
-  }
-  return Status::Refused("only the gateway itself issues this command");
-}
 
 void Gateway::Impl::Answer(const Origin& origin, const AddQueueGroupRequest& request) {
   out->orders.push_back(quorum_queue::AddGroupOrder{
@@ -75,6 +59,11 @@ void Gateway::Impl::Answer(const Origin& origin, const JournalRequest& request) 
 void Gateway::Impl::Answer(const Origin& origin, const ConflictsRequest& request) {
   ConflictsPage page;
   page.conflicts = core::ListConflicts(*store, options.config.shards, request.after, &page.next);
+  for (core::ListedConflict& conflict : page.conflicts) {
+    if (may_read_bodies) break;
+    conflict.old.value.clear();
+    if (conflict.now) conflict.now->value.clear();
+  }
   ReplyOnce(origin, page);
 }
 

@@ -26,9 +26,12 @@ void Gateway::Impl::AnswerOrHold(const Origin& origin, const Request& request, u
                  Status::Overloaded(1000, "too many clients wait for news here; try again"));
   }
   constexpr bool kForNews = std::is_same_v<Request, AwaitNewsRequest>;
-  const Duration wait = std::min<Duration>(
+  Duration wait = std::min<Duration>(
       std::chrono::milliseconds(wait_ms), kForNews ? options.news_poll_max : options.long_poll_max);
-  const uint64_t id = polls.Add({origin.peer, origin.number, now + wait, request});
+  if (lease) wait = std::min(wait, authorizer.TimeLeft(*lease) + std::chrono::milliseconds(1));
+  const uint64_t id = polls.Add({origin.peer, origin.number, now + wait, request, {}, lease});
+  // A revocation wakes the polls of its user.
+  if (std::is_same_v<Request, AwaitSequencedRequest> && lease) polls.AlsoFor(id, lease->user);
   if (awaits_group != Uin()) polls.AlsoFor(id, awaits_group);
   repeats.Wait(origin);
 }
@@ -61,6 +64,7 @@ void Gateway::Impl::Cancel(const Origin& origin) {
   ++stats.cancels;
   if (polls.Cancel(origin.peer, origin.number) || arrivals.Cancel(origin.peer, origin.number)) {
     repeats.StopWaiting(origin);
+    FinishAudit(origin, "cancelled");
   }
 }
 
@@ -114,6 +118,7 @@ std::optional<ResponseBody> Gateway::Impl::Try(const AwaitSequencedRequest& requ
 }
 
 std::optional<ResponseBody> Gateway::Impl::Try(const AwaitNewsRequest& request, bool last) {
+  if (request.watches_token) return last ? std::optional<ResponseBody>(NewsAnswer{}) : std::nullopt;
   const SyncRequest sync{request.user, request.snapshot, 1, 1, 0, request.device};
   const core::SyncHead head = reads.Begin(sync);
   if (Status refused = ServesSync(head); !refused.ok()) return refused;
@@ -148,14 +153,16 @@ void Gateway::Impl::ServePolls() {
     const auto& [id, poll] = *due;
     const bool last = poll->deadline <= now;
     awaits_group = Uin();
-    const auto answer =
-        std::visit([&](const auto& request) { return Try(request, last); }, poll->request);
+    const Origin origin{poll->peer, poll->number};
+    const Status ended = CheckLease(origin, poll->lease);
+    const std::optional<ResponseBody> answer =
+        ended.ok() ? std::visit([&](const auto& request) { return Try(request, last); }, poll->request)
+                   : ended;
     if (!answer) {
       polls.Rest(id);
       if (awaits_group != Uin()) polls.AlsoFor(id, awaits_group);
       continue;
     }
-    const Origin origin{poll->peer, poll->number};
     polls.Remove(id);
     ReleaseOnce(origin, *answer);
   }

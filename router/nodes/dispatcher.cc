@@ -33,7 +33,7 @@ Dispatcher::Dispatcher(const DispatcherOptions& options, const core::ClusterConf
       why_no_primary_(std::move(why)),
       shards_(config->shards) {}
 
-void Dispatcher::Receive(Instant now, ClientPeer peer, SharedBytes bytes, DispatcherOutput* out) {
+void Dispatcher::Receive(Instant now, ClientPeer peer, SharedBytes bytes, DispatcherOutput* out, core::CallerPtr caller) {
   const DecodedRequest decoded = DecodeRequest(bytes.view());
   const bool is_sound = decoded.status.ok() && bytes.size() <= kRequestBytesMax;
   const RequestRoute route = is_sound ? RouteOf(decoded.body, *config_) : RequestRoute();
@@ -41,12 +41,14 @@ void Dispatcher::Receive(Instant now, ClientPeer peer, SharedBytes bytes, Dispat
   const auto known = requests_.find(key);
   if (route.kind == RequestRoute::Kind::kCancel) {
     if (known == requests_.end()) return;
-    Send(key, known->second.shard, std::move(bytes), out);
+    Request cancel = known->second;
+    cancel.bytes = std::move(bytes);
+    Send(key, cancel, out);
     return Forget(key);
   }
   if (route.kind != RequestRoute::Kind::kPrimary) {
     out->local.push_back(
-        {peer, std::move(bytes), route.kind == RequestRoute::Kind::kHereWhenFresh});
+        {peer, std::move(bytes), route.kind == RequestRoute::Kind::kHereWhenFresh, std::move(caller)});
     return;
   }
   const Shard& shard = shards_[route.shard.value()];
@@ -64,16 +66,15 @@ void Dispatcher::Receive(Instant now, ClientPeer peer, SharedBytes bytes, Dispat
   Request& request = is_repeated ? known->second : requests_[key];
   request_bytes_ += bytes.size() - request.bytes.size();
   request = {is_repeated ? request.arrival : ++arrivals_, route.shard, route.is_perishable,
-             now + hold + options_.forget_after, bytes};
-  Send(key, route.shard, std::move(bytes), out);
+             now + hold + options_.forget_after, std::move(bytes), std::move(caller)};
+  Send(key, request, out);
 }
 
-void Dispatcher::Send(const Key& key, core::ShardId shard, SharedBytes bytes,
-                      DispatcherOutput* out) const {
-  const PrimaryLink& primary = shards_[shard.value()].primary;
+void Dispatcher::Send(const Key& key, const Request& request, DispatcherOutput* out) const {
+  const PrimaryLink& primary = shards_[request.shard.value()].primary;
   if (primary.node == NodeNumber()) return;
   out->requests.push_back({NodeMessage::Kind::kRequest, primary.node, ClientPeer(key.first),
-                           key.second, shard, primary.term, std::move(bytes)});
+                           key.second, request.shard, primary.term, request.bytes, request.caller});
 }
 
 void Dispatcher::OnResponse(NodeMessage response, DispatcherOutput* out) {
@@ -94,7 +95,7 @@ void Dispatcher::SetPrimary(Instant now, core::ShardId shard, const PrimaryLink&
   if (primary.node != NodeNumber()) {
     if (state.primary == primary) return;
     state = {primary, std::nullopt, false, {}};
-    for (const Key& key : Select(is_of_shard)) Send(key, shard, requests_.at(key).bytes, out);
+    for (const Key& key : Select(is_of_shard)) Send(key, requests_.at(key), out);
     return;
   }
   state.primary = {};

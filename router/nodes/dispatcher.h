@@ -47,6 +47,7 @@ struct DispatcherOutput {
     ClientPeer peer;
     core::SharedBytes bytes;
     bool wants_fresh_rows = false;
+    core::CallerPtr caller = {};
   };
   struct Response {
     ClientPeer peer;
@@ -67,7 +68,8 @@ class Dispatcher {
   // `config` must outlive the dispatcher.
   Dispatcher(const DispatcherOptions& options, const core::ClusterConfig* config, WhyNoPrimary why);
 
-  void Receive(core::Instant now, ClientPeer peer, core::SharedBytes bytes, DispatcherOutput* out);
+  void Receive(core::Instant now, ClientPeer peer, core::SharedBytes bytes, DispatcherOutput* out,
+ core::CallerPtr caller = {});
   void OnResponse(NodeMessage response, DispatcherOutput* out);
   // Call this for every shard in every turn.
   void SetPrimary(core::Instant now, core::ShardId shard, const PrimaryLink& primary,
@@ -87,6 +89,7 @@ class Dispatcher {
     bool is_perishable = false;
     core::Instant forget_at;
     core::SharedBytes bytes;
+    core::CallerPtr caller;
   };
   struct Shard {
     PrimaryLink primary;
@@ -95,8 +98,7 @@ class Dispatcher {
     core::Status refusal;
   };
 
-  void Send(const Key& key, core::ShardId shard, core::SharedBytes bytes,
-            DispatcherOutput* out) const;
+  void Send(const Key& key, const Request& request, DispatcherOutput* out) const;
   void Refuse(const Key& key, const core::Status& why, DispatcherOutput* out);
   void Forget(const Key& key);
   // Returns the keys of the matching requests, in order of arrival.

@@ -1,6 +1,6 @@
 #include "router/nodes/node_messages.h"
 
-#include "core/messaging/values/snapshot.h"
+#include <algorithm>
 
 namespace homeport::router {
 namespace {
@@ -19,12 +19,18 @@ uint64_t Take(size_t bytes, std::string_view* from) {
   return value;
 }
 
+uint64_t NodeSealOf(const std::string& secret, core::Incarnation region) {
+  return core::SnapshotKey::FromSecret(secret).Seal("node of " + std::to_string(region.value()));
+}
+
 }  // namespace
 
 NodeHeaders::NodeHeaders(const core::ClusterConfig& config, core::Incarnation region)
-    : seal_(core::SnapshotKey::FromSecret(config.secret)
-                .Seal("node of " + std::to_string(region.value()))),
-      shards_(config.shards) {}
+    : seal_(NodeSealOf(config.secret, region)), shards_(config.shards) {
+  for (const std::string& secret : config.security.accepted_secrets) {
+    other_seals_.push_back(NodeSealOf(secret, region));
+  }
+}
 
 std::string NodeHeaders::Encode(const NodeMessage& message, NodeNumber self) const {
   std::string header;
@@ -36,16 +42,20 @@ std::string NodeHeaders::Encode(const NodeMessage& message, NodeNumber self) con
   for (const uint64_t field : {seal_, message.peer.value(), message.number, message.term.value()}) {
     Put(field, 8, &header);
   }
+  if (message.kind == NodeMessage::Kind::kRequest && message.caller != nullptr) {
+    header += core::FormatCaller(*message.caller);
+  }
   return header;
 }
 
 std::optional<NodeMessage> NodeHeaders::Decode(std::string_view header) const {
-  if (header.size() != kHeaderBytes || !header.starts_with(kTag)) return std::nullopt;
+  if (header.size() < kHeaderBytes || !header.starts_with(kTag)) return std::nullopt;
   header.remove_prefix(kTag.size());
   const uint64_t kind = Take(1, &header);
   const uint64_t node = Take(1, &header);
   const uint64_t shard = Take(2, &header);
-  if (Take(8, &header) != seal_ || kind == 0 ||
+  const uint64_t seal = Take(8, &header);
+  if ((seal != seal_ && std::ranges::count(other_seals_, seal) == 0) || kind == 0 ||
       kind > static_cast<uint8_t>(NodeMessage::Kind::kResponse) || node == 0 ||
       node > core::kNodeNumberMax || shard >= shards_) {
     return std::nullopt;
@@ -55,6 +65,10 @@ std::optional<NodeMessage> NodeHeaders::Decode(std::string_view header) const {
   message.peer = ClientPeer(Take(8, &header));
   message.number = Take(8, &header);
   message.term = core::WriterEpoch(Take(8, &header));
+  if (header.empty()) return message;
+  std::optional<core::Caller> caller = core::ParseCaller(header);
+  if (!caller || message.kind != NodeMessage::Kind::kRequest) return std::nullopt;
+  message.caller = std::make_shared<const core::Caller>(std::move(*caller));
   return message;
 }
 

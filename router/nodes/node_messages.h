@@ -1,6 +1,6 @@
 // The messages that the nodes of a region send to each other's gateway ports.
 //
-// A message has two frames: a header of fixed size, and the bytes of a client's request, a response
+// A message has two frames: a header, and the bytes of a client's request, a response
 // or a heartbeat. The header carries a seal made from the cluster's secret and the region's
 // incarnation, so a client cannot pose as a node. See docs/formats.md.
 #pragma once
@@ -9,9 +9,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/bytes.h"
 #include "core/config/config.h"
+#include "core/messaging/values/snapshot.h"
 #include "replicator/node/region_record.h"
 #include "router/wire/wire.h"
 
@@ -30,6 +32,7 @@ struct NodeMessage {
   core::ShardId shard = {};
   core::WriterEpoch term = {};
   core::SharedBytes body = {};
+  core::CallerPtr caller = {};  // Of a request, if the region has TLS or tokens.
 };
 
 class NodeHeaders {
@@ -43,6 +46,7 @@ class NodeHeaders {
 
  private:
   const uint64_t seal_;
+  std::vector<uint64_t> other_seals_;  // Those of the accepted secrets.
   const uint16_t shards_;
 };
 

@@ -47,9 +47,10 @@ void Responder::Run(Instant now, Served served) {
   const ClientPeer peer = PeerAtNode(served.request.peer, served.request.node.value());
   const Key key(peer.value(), served.request.number);
   const core::SharedBytes bytes = served.request.body;
+  const core::CallerPtr caller = served.request.caller;
   served_[key] = std::move(served);
   const uint64_t cancels = gateway_->stats().cancels;
-  gateway_->Receive(now, peer, bytes.view(), output_);
+  gateway_->Receive(now, peer, caller.get(), bytes.view(), output_);
   if (gateway_->stats().cancels != cancels) served_.erase(key);
 }
 
@@ -57,7 +58,7 @@ void Responder::ServeLocal(Instant now, DispatcherOutput::Local request) {
   if (request.wants_fresh_rows) {
     local_.push_back({node_->WantBarrier(), now + kFreshWithin, std::move(request)});
   } else {
-    gateway_->Receive(now, request.peer, request.bytes.view(), output_);
+    gateway_->Receive(now, request.peer, request.caller.get(), request.bytes.view(), output_);
   }
 }
 
@@ -97,7 +98,8 @@ void Responder::PassBarrier(Instant now, std::vector<NodeMessage>* responses) {
   }
   for (; !local_.empty() && (passed >= local_.front().round || now >= local_.front().deadline);
        local_.pop_front()) {
-    gateway_->Receive(now, local_.front().item.peer, local_.front().item.bytes.view(), output_);
+    const DispatcherOutput::Local& request = local_.front().item;
+    gateway_->Receive(now, request.peer, request.caller.get(), request.bytes.view(), output_);
   }
 }
 
@@ -115,6 +117,9 @@ void Responder::TakeReplies(Instant now, std::vector<NodeMessage>* responses) {
     if (reply.kind == Reply::Kind::kOfAllShards && !served.has_passed_barrier &&
         !HOMEPORT_PLANTED("refuses-without-barrier")) {
       gateway_->Withdraw(reply);
+      std::erase_if(output_->audits, [&](const GatewayOutput::Audit& audit) {
+        return audit.peer == reply.peer && audit.number == reply.number;
+      });
       before_barrier_.push_back(
           {node_->WantBarrier(), now + kConfirmWithin, std::move(served.request)});
       continue;

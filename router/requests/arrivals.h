@@ -29,6 +29,7 @@ class Arrivals {
     core::Instant deadline;
     RequestBody request;
     core::MastershipEpoch known;  // by who asks
+    std::optional<core::TokenLease> lease = {};
   };
 
   explicit Arrivals(size_t held_max) : held_max_(held_max) {}

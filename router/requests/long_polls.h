@@ -15,6 +15,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/security/claims.h"
 #include "core/time.h"
 #include "router/wire/wire.h"
 
@@ -26,6 +27,7 @@ struct LongPoll {
   core::Instant deadline;
   std::variant<SyncRequest, AwaitSequencedRequest, AwaitNewsRequest, RecordsRequest> request;
   std::set<core::Uin> also = {};  // LongPolls' own
+  std::optional<core::TokenLease> lease = {};
 
   core::Uin subject() const;  // whose news it waits for
 };

@@ -42,12 +42,17 @@ std::optional<Asker> AskerOf(const RequestBody& request) {
 }  // namespace
 
 RequestRates::RequestRates(const core::ClusterConfig& config)
-    : sealing_key_(core::SnapshotKey::FromSecret(config.secret)),
+    : sealing_key_(core::SealingKeyOf(config)),
       limits_connections_(config.connection_rate > 0),
       connections_(config.connection_rate),
       users_(config.user_rate) {}
 
 Status RequestRates::Take(core::Instant now, ClientPeer peer, const RequestBody& request) {
+  RETURN_IF_ERROR(TakeOfConnection(now, peer));
+  return TakeOfUser(now, request);
+}
+
+Status RequestRates::TakeOfConnection(core::Instant now, ClientPeer peer) {
   // What passes on others' requests limits them itself; an operator's commands ask for many users.
   const bool is_limited = limits_connections_ && !IsFront(sealing_key_, peer) &&
                           !IsSealed(sealing_key_, SealedRole::kOperator, peer);
@@ -55,6 +60,10 @@ Status RequestRates::Take(core::Instant now, ClientPeer peer, const RequestBody&
     const auto wait = connections_.Take(now, peer.value());
     if (wait) return TooFast(*wait, "this connection");
   }
+  return {};
+}
+
+Status RequestRates::TakeOfUser(core::Instant now, const RequestBody& request) {
   const std::optional<Asker> asker = AskerOf(request);
   const auto wait = asker ? users_.Take(now, asker->user.value(), asker->share) : std::nullopt;
   return wait ? TooFast(*wait, "this user") : Status();

@@ -19,6 +19,9 @@ class RequestRates {
   explicit RequestRates(const core::ClusterConfig& config);
   // Ok: counted. kOverloaded: faster than is allowed.
   core::Status Take(core::Instant now, ClientPeer peer, const RequestBody& request);
+  // The two halves of Take.
+  core::Status TakeOfConnection(core::Instant now, ClientPeer peer);
+  core::Status TakeOfUser(core::Instant now, const RequestBody& request);
 
  private:
   const core::SnapshotKey sealing_key_;

@@ -118,6 +118,7 @@ struct Request {
   knownTakeover @60 :UInt32;   # of the home of whom it is about, as far as who asks was told
   knownMove @61 :UInt32;
   fromRegion @62 :UInt16;      # incarnation of the region that the client is nearest to; 0: it does not say
+  token @85 :Data;             # A JWT. Whoever passes the request on leaves it in.
   union {
     hello @2 :Void;
     newUin @3 :Void;
@@ -135,7 +136,7 @@ struct Request {
     status @38 :Void;
     digest @39 :UInt16;                                  # shard
     change @41 :Change;
-    awaitNews :group { newsUser @42 :UInt64; newsSnapshot @43 :Data; newsWaitMs @44 :UInt32; newsDevice @45 :UInt16; newsRecords @59 :List(RecordsPlace); newsAcknowledges @84 :Bool; }
+    awaitNews :group { newsUser @42 :UInt64; newsSnapshot @43 :Data; newsWaitMs @44 :UInt32; newsDevice @45 :UInt16; newsRecords @59 :List(RecordsPlace); newsAcknowledges @84 :Bool; newsWatchesToken @86 :Bool; }
     # newsAcknowledges: the client itself brings the snapshot. It counts as said by whoever is no front or relay.
 
     # What has this number and is held is forgotten. Not answered.
@@ -147,7 +148,7 @@ struct Request {
     # Of operators. Both are rows as docs/formats.md has them.
     orderRegion @63 :Data;                               # a RegionState
     writeJournal @64 :Data;                              # a JournalRecord
-    journal :group { journalWriter @65 :UInt16; journalId @66 :UInt64; }          # records after this one
+    journal :group { journalWriter @65 :UInt16; journalId @66 :UInt64; action @87 :Data; actionNeedsAdmin @88 :Bool; }  # records after this one
     # level 0: any copy, 1: one with at least this version, 2: the home's.
     readRecord :group { readUser @67 :UInt64; readTable @68 :Data; readKey @69 :Data; level @70 :UInt8; atLeast @71 :Version; }
     # Names that are unique in the cluster. latest: as the home of the name's partition, or of its owner, knows it.

@@ -17,6 +17,7 @@ struct NewAccount {
   // Not 0: the same account, asked for again under the same id, is made once and answered again:
   // at its first home, whatever `home_region` says then.
   core::ClientMessageId once = {};
+  std::string token = {};  // If it is set, it replaces the client's token for this creation.
 };
 
 }  // namespace homeport::router

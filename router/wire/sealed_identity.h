@@ -1,6 +1,6 @@
 // Sealed identities: PeerIds by which a gateway knows whom it hears. Sealed with the cluster's key,
-// so no client can make one; they go in clear, like all that is said, so the network between them
-// must be the cluster's own.
+// so no client can make one. Once TLS is required they give no authority, which then comes from
+// certificates and tokens (router/access/authorizer.h).
 //
 //   front     passes on the requests of many clients: not counted as one connection
 //   operator  may give orders (groups of the queue, homes of users): its cluster.toml says the
@@ -41,8 +41,9 @@ inline core::PeerId NewSealedId(const core::SnapshotKey& key, SealedRole role, u
 
 inline bool IsSealed(const core::SnapshotKey& key, SealedRole role, ClientPeer peer) {
   const core::PeerId id = PeerIdOf(peer);
-  return id.size() == kPeerBytesMax && id[0] != 0 &&
-         id.substr(kSealSaltBytes) == IdentitySeal(key, role, id.substr(0, kSealSaltBytes));
+  return id.size() == kPeerBytesMax && id[0] != 0 && key.Accepts([&](const core::SnapshotKey& one) {
+    return id.substr(kSealSaltBytes) == IdentitySeal(one, role, id.substr(0, kSealSaltBytes));
+  });
 }
 inline bool IsFront(const core::SnapshotKey& key, ClientPeer peer) {
   return IsSealed(key, SealedRole::kFront, peer);

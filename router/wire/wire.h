@@ -15,6 +15,7 @@
 #include "core/messaging/values/commands.h"
 #include "core/messaging/values/handle.h"
 #include "core/messaging/values/table_digest.h"
+#include "core/security/identity.h"
 #include "core/status.h"
 #include "router/wire/views.h"
 
@@ -90,6 +91,8 @@ struct AwaitNewsRequest {
   // The client itself brings the snapshot, so it has kept what that covers. Older clients do not
   // say it: it counts as said by whoever is no front or relay.
   bool acknowledges = false;
+  // It waits for no news, but only until its token is revoked or has expired.
+  bool watches_token = false;
   static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
 // Forgets the held request that has this number. The only one that is not answered.
@@ -121,6 +124,10 @@ struct DrainQueueGroupRequest {
 };
 struct JournalRequest {
   core::JournalPlace after;
+  // If this is set, the request asks whether its sender may begin an action that does not go
+  // through a gateway, such as "failover sh". The answer goes into the audit log.
+  std::string action = {};
+  core::Role action_needs = core::Role::kOperator;  // Or kAdmin.
   static constexpr core::Issuer kIssuer = core::Issuer::kOperator;
 };
 // One record of a team's table.
@@ -173,9 +180,12 @@ struct DecodedRequest {
   // Epoch of the home of whom it is about, as far as who asks was told.
   core::MastershipEpoch known = {};
   core::Incarnation from = {};  // the region that the client is nearest to; 0: not known
+  std::string token = {};
 };
 std::string EncodeRequest(uint64_t number, const RequestBody& body,
                           core::MastershipEpoch known = {}, core::Incarnation from = {});
+std::string EncodeRequest(uint64_t number, const RequestBody& body, core::MastershipEpoch known,
+                          core::Incarnation from, std::string_view token);
 DecodedRequest DecodeRequest(std::string_view bytes);
 
 // ---- responses

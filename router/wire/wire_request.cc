@@ -121,6 +121,7 @@ void Fill(wire::Request::Builder to, const AwaitNewsRequest& from) {
   group.setNewsSnapshot(Data(from.snapshot));
   group.setNewsWaitMs(from.wait_ms);
   group.setNewsAcknowledges(from.acknowledges);
+  group.setNewsWatchesToken(from.watches_token);
   if (from.records.empty()) return;
   auto places = group.initNewsRecords(static_cast<unsigned>(from.records.size()));
   for (unsigned i = 0; i < places.size(); ++i) {
@@ -156,6 +157,9 @@ void Fill(wire::Request::Builder to, const JournalRequest& from) {
   auto group = to.initJournal();
   group.setJournalWriter(from.after.writer.value());
   group.setJournalId(from.after.id);
+  if (from.action.empty()) return;
+  group.setAction(Data(from.action));
+  group.setActionNeedsAdmin(from.action_needs == core::Role::kAdmin);
 }
 void Fill(wire::Request::Builder to, const ConflictsRequest& from) {
   auto group = to.initConflicts();
@@ -300,6 +304,7 @@ Status ReadRequestBody(wire::Request::Reader from, RequestBody* to) {
       AwaitNewsRequest news{Uin(group.getNewsUser()), core::DeviceNumber(group.getNewsDevice()),
                             String(group.getNewsSnapshot()), group.getNewsWaitMs()};
       news.acknowledges = group.getNewsAcknowledges();
+      news.watches_token = group.getNewsWatchesToken();
       const auto places = group.getNewsRecords();
       if (places.size() > core::kRecordTablesMax) {
         return Status::TooLarge(core::kRecordTablesMax, "more tables than a user has");
@@ -340,7 +345,9 @@ Status ReadRequestBody(wire::Request::Reader from, RequestBody* to) {
     }
     case wire::Request::JOURNAL:
       *to = JournalRequest{{core::Incarnation(from.getJournal().getJournalWriter()),
-                            from.getJournal().getJournalId()}};
+                            from.getJournal().getJournalId()},
+                           String(from.getJournal().getAction()),
+                           from.getJournal().getActionNeedsAdmin() ? core::Role::kAdmin : core::Role::kOperator};
       return {};
     case wire::Request::CONFLICTS:
       *to = ConflictsRequest{{ShardId(from.getConflicts().getConflictShard()),
@@ -388,6 +395,11 @@ Status ReadRequestBody(wire::Request::Reader from, RequestBody* to) {
 
 std::string EncodeRequest(uint64_t number, const RequestBody& body, core::MastershipEpoch known,
                           core::Incarnation from) {
+  return EncodeRequest(number, body, known, from, {});
+}
+
+std::string EncodeRequest(uint64_t number, const RequestBody& body, core::MastershipEpoch known,
+                          core::Incarnation from, std::string_view token) {
   return core::Encode<wire::Request>([&](wire::Request::Builder root) {
     root.setVersion(kClientVersion);
     root.setNumber(number);
@@ -395,6 +407,7 @@ std::string EncodeRequest(uint64_t number, const RequestBody& body, core::Master
     root.setKnownMove(known.move);
     root.setFromRegion(from.value());
     std::visit([&](const auto& request) { Fill(root, request); }, body);
+    if (!token.empty()) root.setToken(Data(token));
   });
 }
 
@@ -405,6 +418,7 @@ DecodedRequest DecodeRequest(std::string_view bytes) {
     RETURN_IF_ERROR(CheckVersion(root.getVersion()));
     decoded.known = {root.getKnownTakeover(), root.getKnownMove()};
     decoded.from = core::Incarnation(root.getFromRegion());
+    decoded.token = String(root.getToken());
     return ReadRequestBody(root, &decoded.body);
   });
   return decoded;

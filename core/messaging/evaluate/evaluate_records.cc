@@ -2,6 +2,7 @@
 
 #include "core/messaging/evaluate/evaluator_impl.h"
 #include "core/messaging/query/records.h"
+#include "core/messaging/values/revocation.h"
 #include "core/text.h"
 
 namespace homeport::core {
@@ -54,7 +55,8 @@ CommandResult Evaluator::Impl::ChangeRecord(Uin user, std::string_view table, st
   if (Status bad = CheckServed(user, AccountKind::kUser, "user"); !bad.ok()) {
     return Refused(std::move(bad));
   }
-  if (Status bad = CheckRecordTable(table); !bad.ok()) return Refused(std::move(bad));
+  const bool revokes = table == kRevocationTable && value.has_value() && DeviceOfRevocation(key);
+  if (Status bad = CheckRecordTable(table); !bad.ok() && !revokes) return Refused(std::move(bad));
   if (Status bad = CheckRecordKey(key); !bad.ok()) return Refused(std::move(bad));
   std::string row_key = RecordKey(shard(), user, table, key);
   const std::optional<Row> row = view.Find(row_key);
@@ -78,7 +80,9 @@ CommandResult Evaluator::Impl::ChangeRecord(Uin user, std::string_view table, st
       DecodeRecordTable(view.FindLive(table_key).value_or(std::string())).value_or(RecordTable());
   const uint64_t bytes = totals.bytes - (known.has_value() ? known->value.size() : 0) +
                          (value.has_value() ? value->size() : 0);
-  if (Status bad = CountRecord(user, !row.has_value(), bytes, &totals); !bad.ok()) {
+  if (revokes) {  // No limit applies, or a user could fill its tables to prevent a revocation.
+    totals = {totals.last + 1, totals.records + (row.has_value() ? 0 : 1), bytes};
+  } else if (Status bad = CountRecord(user, !row.has_value(), bytes, &totals); !bad.ok()) {
     return Refused(std::move(bad));
   }
   const Stamp stamp{view.ResidenceOf(user).at.epoch, Version(totals.last)};

@@ -40,7 +40,10 @@ Result<Stamp> ParseToken(const SnapshotKey& key, Uin user, std::string_view tabl
   const Stamp stamp{{static_cast<uint32_t>(epoch >> 32), static_cast<uint32_t>(epoch)},
                     Version(DecodeNumber(bytes->substr(8, 8)))};
   // One text for each place.
-  if (FormatToken(key, user, table, stamp) != token) return malformed;
+  const auto is_sealed_by = [&](const SnapshotKey& one) {
+    return FormatToken(one, user, table, stamp) == token;
+  };
+  if (!key.Accepts(is_sealed_by)) return malformed;
   return stamp;
 }
 

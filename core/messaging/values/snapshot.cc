@@ -140,6 +140,23 @@ SnapshotKey SnapshotKey::FromSecret(std::string_view secret) {
   return key;
 }
 
+SnapshotKey SnapshotKey::AlsoAccepting(const std::vector<std::string>& secrets) const {
+  if (secrets.empty()) return *this;
+  auto others = others_ != nullptr ? *others_ : std::vector<SnapshotKey>();
+  for (const std::string& secret : secrets) others.push_back(FromSecret(secret));
+  SnapshotKey key = *this;
+  key.others_ = std::make_shared<const std::vector<SnapshotKey>>(std::move(others));
+  return key;
+}
+
+SnapshotKey SealingKeyOf(const ClusterConfig& config) {
+  return SnapshotKey::FromSecret(config.secret).AlsoAccepting(config.security.accepted_secrets);
+}
+
+SnapshotKey SyncKeyOf(const ClusterConfig& config) {
+  return SealingKeyOf(config).AlsoAccepting(config.security.retired_secrets);
+}
+
 uint64_t SnapshotKey::Seal(std::string_view bytes) const {
   std::array<unsigned char, crypto_shorthash_BYTES> out;
   crypto_shorthash(out.data(), reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(),
@@ -170,7 +187,12 @@ Result<Snapshot> ParseSnapshot(const SnapshotKey& key, std::string_view token) {
   const std::optional<std::string> bytes = FromBase64Url(token);
   if (!bytes.has_value() || bytes->size() < kHeadBytes + kSealBytes) return malformed;
   const std::string_view content = std::string_view(*bytes).substr(0, bytes->size() - kSealBytes);
-  if (bytes->substr(content.size()) != SealOf(key, content)) return malformed;
+  const SnapshotKey* sealer = nullptr;
+  const auto is_sealed_by = [&](const SnapshotKey& one) {
+    sealer = &one;
+    return bytes->substr(content.size()) == SealOf(one, content);
+  };
+  if (!key.Accepts(is_sealed_by)) return malformed;
   const auto head = static_cast<uint8_t>(content.front());
   if (head >> 4 != kFormat) return malformed;
 
@@ -186,7 +208,7 @@ Result<Snapshot> ParseSnapshot(const SnapshotKey& key, std::string_view token) {
   snapshot.messages.version = reader.TableVersion();
   // There is one text per snapshot: what says the same otherwise was not made here.
   if (!reader.ok || !reader.rest.empty()) return malformed;
-  const Result<std::string> text = FormatSnapshot(key, snapshot);
+  const Result<std::string> text = FormatSnapshot(*sealer, snapshot);
   if (!text.ok() || *text != token) return malformed;
   return snapshot;
 }

@@ -4,11 +4,15 @@
 // docs/messaging.md.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "core/config/config.h"
 #include "core/ids.h"
 #include "core/status.h"
 
@@ -24,9 +28,24 @@ class SnapshotKey {
   // SipHash-2-4 of `bytes`.
   uint64_t Seal(std::string_view bytes) const;
 
+  // Returns a key that seals as this one does, and also accepts the seals of other secrets.
+  SnapshotKey AlsoAccepting(const std::vector<std::string>& secrets) const;
+  // Returns whether `is_sealed_by` returns true for this key or for another one that it accepts.
+  template <class Predicate>
+  bool Accepts(const Predicate& is_sealed_by) const {
+    if (is_sealed_by(*this)) return true;
+    return others_ != nullptr && std::any_of(others_->begin(), others_->end(), is_sealed_by);
+  }
+
  private:
   std::array<unsigned char, 16> key_{};
+  std::shared_ptr<const std::vector<SnapshotKey>> others_;
 };
+
+// Returns the key of the seals that give authority.
+SnapshotKey SealingKeyOf(const ClusterConfig& config);
+// Returns the key of sync tokens, which also accepts the retired secrets.
+SnapshotKey SyncKeyOf(const ClusterConfig& config);
 
 struct Snapshot {
   Uin user;

@@ -1,0 +1,1 @@
+homeport_folder(USES core/tls LINK PkgConfig::CJOSE PkgConfig::CURL PkgConfig::SODIUM)
