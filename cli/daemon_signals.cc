@@ -12,6 +12,7 @@
 
 #include "core/check.h"
 #include "core/io/log.h"
+#include "core/tls/tls.h"
 
 namespace homeport::cli {
 namespace {
@@ -77,7 +78,12 @@ DaemonSignals::~DaemonSignals() {
 }
 
 void DaemonSignals::Run() {
-  for (int signal = 0; ::sigwait(&handled_, &signal) == 0 && !is_done_;) {
+  const timespec look_at_files_every = {0, 500'000'000};
+  while (true) {
+    const int signal = ::sigtimedwait(&handled_, nullptr, &look_at_files_every);
+    if (is_done_) return;
+    if (signal < 0 || signal == SIGHUP) core::Tls::ReloadAll();
+    if (signal < 0) continue;
     if (signal == SIGHUP || signal == SIGUSR1 || signal == SIGUSR2) {
       core::ReopenLog();
       core::LogInfo("log_reopened", {{"signal", ::strsignal(signal)}});

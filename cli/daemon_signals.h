@@ -9,7 +9,8 @@
 namespace homeport::cli {
 
 // Handles signals on a thread of its own. SIGTERM, SIGINT and SIGQUIT ask the process to stop.
-// SIGHUP, SIGUSR1 and SIGUSR2, which log rotation sends, reopen the log file.
+// SIGHUP, SIGUSR1 and SIGUSR2, which log rotation sends, reopen the log file. The TLS files are
+// read again on SIGHUP, and twice a second.
 //
 // Create it before any other thread, because they must inherit the blocked signals.
 class DaemonSignals {

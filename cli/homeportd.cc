@@ -16,6 +16,7 @@
 #include "cli/common/http_get.h"
 #include "cli/common/output.h"
 #include "cli/coordinator.h"
+#include "cli/daemon_security.h"
 #include "cli/daemon_signals.h"
 #include "core/config/config.h"
 #include "core/flags/flags.h"
@@ -127,13 +128,18 @@ Result<std::unique_ptr<ReplicaHost>> ReplicaHost::Start(const core::ClusterConfi
   options.log.segment_bytes = config.segment_bytes;
   options.replica.needs_admission = !daemon.alone;
   options.registry = std::make_shared<prometheus::Registry>();
+  ASSIGN_OR_RETURN(options.security,
+                   OpenSecurity(config, {core::Role::kReplica, region.DirectoryName(),
+                                         region.NumberOfReplica(index)}));
+  options.others_may_fence = config.coordination.failover_seconds > 0;
   auto host = std::make_unique<ReplicaHost>();
   host->options_ = options;
   ASSIGN_OR_RETURN(host->server_, quorum_queue::ReplicaServer::Open(options));
-  ASSIGN_OR_RETURN(host->http_,
-                   core::HttpServer::Start(
-                       region.replicas[index].ListenHttp(), options.registry,
-                       [] { return core::Health{}; }, [raw = host.get()] { return raw->Ready(); }));
+  ASSIGN_OR_RETURN(
+      host->http_,
+      core::HttpServer::Start(
+          region.replicas[index].ListenHttp(), options.registry, [] { return core::Health{}; },
+          [raw = host.get()] { return raw->Ready(); }, {}, options.security));
   host->thread_ = std::thread([raw = host.get()] { raw->Run(); });
   return host;
 }
@@ -290,6 +296,19 @@ Status CheckCoordinator(const DaemonOptions& options) {
   return {};
 }
 
+// Replicas have their own, because several may share a process.
+Status SecureProcess(const DaemonOptions& options, const core::ClusterConfig& config) {
+  const core::RegionConfig* region = config.FindRegion(options.region);
+  if (options.role == "replica" || (region == nullptr && !options.region.empty())) return {};
+  core::ProcessInfo process{core::ParseRole(options.role).value_or(core::Role::kNode),
+                            region != nullptr ? region->DirectoryName() : "",
+                            static_cast<uint8_t>(options.node)};
+  if (options.role == "gateway") process.listens = {options.gateway, options.api, options.http};
+  ASSIGN_OR_RETURN(core::Security security, OpenSecurity(config, std::move(process)));
+  core::SetProcessSecurity(std::move(security));
+  return {};
+}
+
 Status Serve(const DaemonOptions& options) {
   std::string role = options.role;
   if (!options.region.empty()) role += '-' + options.region;
@@ -302,6 +321,7 @@ Status Serve(const DaemonOptions& options) {
   const bool is_coordinator = options.role == "coordinator";
   RETURN_IF_ERROR(is_coordinator ? CheckCoordinator(options) : CheckOptions(options, config));
   RaiseDescriptorLimit();
+  RETURN_IF_ERROR(SecureProcess(options, config));
 
   core::Context context;
   if (is_coordinator)
@@ -390,6 +410,7 @@ int Run(int argc, char** argv) {
   if (const auto exit_code = app.Parse(argc, argv)) return *exit_code;
   options.replace = replace->count() > 0;
   const Status status = Serve(options);
+  core::SetProcessSecurity({});  // This writes the rest of the audit log.
   if (status.ok()) {
     core::LogInfo("stopped", {});
     return 0;

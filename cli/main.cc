@@ -38,6 +38,15 @@ void AddGlobals(CommandLine& line) {
         const bool fits = std::strtod(text.c_str(), nullptr) <= 1e9;
         return std::string(fits ? "" : "expected at most 1000000000 seconds");
       });
+  app.add_option("--cert", globals.cert,
+                 "Your certificate (default: $HOMEPORT_CERT, or the cluster's admin.crt)")
+      ->type_name("FILE");
+  app.add_option("--cert-key", globals.key,
+                 "Its key (default: $HOMEPORT_KEY, or the .key beside the certificate)")
+      ->type_name("FILE");
+  app.add_option("--token-file", globals.token_file,
+                 "A file with your token (default: $HOMEPORT_TOKEN)")
+      ->type_name("FILE");
   app.add_flag("--verbose", globals.verbose,
                "Report redirects and what the command is waiting for");
   app.footer(
@@ -49,10 +58,11 @@ int Run(int argc, char** argv) {
   core::StartLog("warn", "", "cli");
   CommandLine line;
   AddGlobals(line);
-  for (auto* add : {AddUp,     AddStatus, AddUser,         AddContact,  AddDevice, AddGroup,
-                    AddSend,   AddSync,   AddRecord,       AddName,     AddId,     AddRegion,
-                    AddNode,   AddZone,   AddHistory,      AddConflict, AddChat,   AddImport,
-                    AddVerify, AddQueue,  AddCoordination, AddBench,    AddDemo}) {
+  for (auto* add :
+       {AddUp,      AddStatus,   AddUser,  AddContact, AddDevice, AddGroup, AddSend,
+        AddSync,    AddRecord,   AddName,  AddId,      AddRegion, AddNode,  AddZone,
+        AddHistory, AddConflict, AddChat,  AddImport,  AddVerify, AddQueue, AddCoordination,
+        AddCert,    AddToken,    AddAudit, AddBench,   AddDemo}) {
     add(line);
   }
   line.app.footer(

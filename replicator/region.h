@@ -176,7 +176,8 @@ using RegionEvent =
     std::variant<QueueAnswer, quorum_queue::ReadNotSent, quorum_queue::ReleaseNews, Execute,
                  Regrant, UseIds, ReplicasChanged, RelayPersisted, RelayLoaded, StoreFlushed,
                  TakeoverStateKnown, RelayFetched, EndOfTurn, RegionTick>;
-using MemberEvent = std::variant<Promote, MayServe, Demote, ReadOwnStreamsAt, Relayed, TrimOwnStream, KeptElsewhere>;
+using MemberEvent = std::variant<Promote, MayServe, Demote, ReadOwnStreamsAt, Relayed,
+                                 TrimOwnStream, KeptElsewhere>;
 
 // ---- effects
 

@@ -234,7 +234,8 @@ int Drain(const Globals& globals, const Options& options) {
   if (!order.ok()) return PrintError(kVerb, order.status());
   const auto look = ConnectToLook(globals);
   if (!look.ok()) return PrintError(kVerb, look.status());
-  if (Status bad = CheckAuthority(*look->client); !bad.ok()) return PrintError(kVerb, bad);
+  if (Status bad = CheckAuthority(*look->client, kVerb, core::Role::kOperator); !bad.ok())
+    return PrintError(kVerb, bad);
   const auto list = FindDrainedList(globals, options.region, options.list);
   if (!list.ok()) return PrintError(kVerb, list.status());
   // Before anything is ordered: without it nobody could be brought back.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <thread>
 
 #include "cli/admin/node_table.h"
@@ -11,6 +12,7 @@
 #include "cli/common/region_orders.h"
 #include "cli/common/verbs.h"
 #include "cli/local/up_state.h"
+#include "core/config/processes.h"
 #include "core/messaging/model/operations.h"
 #include "core/os/http.h"
 
@@ -31,6 +33,18 @@ std::string DescribeTail(const TailLook& look, const std::string& name) {
   if (look.left == 0) return fmt::format("; all that only {} had is read", name);
   return fmt::format("; {} entries that only {} had are still to be read", FormatCount(look.left),
                      name);
+}
+
+// Returns one warning for each region or store that is exposed without TLS or authentication.
+std::vector<std::string> WarningsOf(const ClusterConfig& config) {
+  std::vector<std::string> warnings;
+  std::set<std::string> warned;
+  for (const core::ProcessInfo& process : core::ProcessesOf(config)) {
+    std::string warning = core::ExposureOf(config, process);
+    if (!warning.empty() && warned.insert(process.region).second)
+      warnings.push_back(std::move(warning));
+  }
+  return warnings;
 }
 
 Json ToJson(const ClusterConfig& config, const core::RegionConfig& region,
@@ -139,6 +153,7 @@ void PrintAsJson(const ClusterConfig& config, const std::vector<RegionProbe>& pr
          {"cause", problem.cause},
          {"detail", problem.detail}});
   }
+  json["warnings"] = WarningsOf(config);
   if (up) json["processes"] = ToJson(up->processes);
   PrintJson(json);
 }
@@ -211,6 +226,7 @@ void PrintRegions(const ClusterConfig& config, const std::vector<RegionProbe>& p
   table.Print();
   for (const std::string& remark : remarks) PrintLine("  " + remark);
   for (const ClusterProblem& problem : problems) PrintLine("  " + problem.detail);
+  for (const std::string& warning : WarningsOf(config)) PrintLine("  warning: " + warning);
 }
 
 void PrintAsTable(const ClusterConfig& config, const std::vector<RegionProbe>& probes,

@@ -7,7 +7,9 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "cli/common/credentials.h"
 #include "core/io/files.h"
+#include "core/tls/security.h"
 
 namespace homeport::cli {
 namespace {
@@ -53,13 +55,14 @@ Result<std::string> FindConfigFile(const Globals& globals) {
 
 Result<std::string> FindDataDirectory(const Globals& globals) {
   if (!globals.data.empty()) return AbsolutePath(globals.data);
-  ASSIGN_OR_RETURN(const ClusterConfig config, LoadCluster(globals));
+  ASSIGN_OR_RETURN(const ClusterConfig config, LoadConfigOnly(globals));
   return config.data;
 }
 
 Result<ClusterConfig> LoadCluster(const Globals& globals) {
-  ASSIGN_OR_RETURN(const std::string file, FindConfigFile(globals));
-  return core::LoadClusterConfig(file);
+  ASSIGN_OR_RETURN(ClusterConfig config, LoadConfigOnly(globals));
+  RETURN_IF_ERROR(UseCredentials(globals, config));
+  return config;
 }
 
 Result<std::unique_ptr<router::Client>> ConnectTo(const ClusterConfig& config,
@@ -97,13 +100,17 @@ Result<Connection> ConnectCluster(const Globals& globals, std::chrono::seconds t
 }
 
 // Only operators may read the journal. The first region is the one that responded at connection.
-Status CheckAuthority(router::Client& client) {
+Status CheckAuthority(router::Client& client, const std::string& action, core::Role role) {
   Status read;
   for (const router::GatewayAddress& region : std::vector(client.regions())) {
-    read = client.JournalOf(region.region).status();
+    read = client.Authorize(region.region, action, role);
     if (!core::IsNotNow(read.code())) break;
   }
   if (read.code() != core::Code::kRefused) return read;
+  const core::Security own = core::ProcessSecurity();
+  if (own.tls != nullptr || !own.token.empty()) {
+    return Status::Refused(read.message() + "; nothing was changed");
+  }
   return Status::Refused(
       "this command needs the cluster's secret, and the one in the configuration file is "
       "different; nothing was changed");

@@ -26,6 +26,9 @@ struct Globals {
   Format format = Format::kTable;
   bool verbose = false;
   double timeout_s = 0;  // --timeout of a call; 0: the command's own
+  std::string cert = {};
+  std::string key = {};
+  std::string token_file = {};
 };
 
 inline constexpr const char* kConfigName = "cluster.toml";
@@ -53,7 +56,9 @@ Result<std::unique_ptr<router::Client>> ConnectTo(const ClusterConfig& config,
 // kBadRequest naming the regions there are.
 // Returns kRefused if the cluster does not accept the client's secret. A command that changes
 // anything without going through a gateway must call this before its first effect.
-Status CheckAuthority(router::Client& client);
+// With TLS or tokens, the operator needs `role`, and `action` goes into the audit log.
+Status CheckAuthority(router::Client& client, const std::string& action = "an admin command",
+                      core::Role role = core::Role::kAdmin);
 Status CheckRegion(const ClusterConfig& config, const std::string& region);
 // The account of a name, or a sentence that names it.
 Result<router::AccountView> FindAccount(router::Client& client, core::AccountKind kind,

@@ -56,6 +56,8 @@ std::string_view WhatToTry(const core::Status& why) {
       return "start from an empty snapshot";
     case Code::kRefused:
       return "see docs/messaging.md for users and groups, docs/operations.md for regions";
+    case Code::kUnauthenticated:
+      return "give a certificate with --cert, or a token with --token-file";
     case Code::kOk:
       break;
   }

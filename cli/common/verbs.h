@@ -58,6 +58,10 @@ void AddBench(CommandLine& line);
 void AddNamesBench(CommandLine& line, flags::App* noun);
 void AddIdsBench(CommandLine& line, flags::App* noun);
 void AddOutageBench(CommandLine& line, flags::App* noun);
+void AddCert(CommandLine& line);
+void AddToken(CommandLine& line);
+void AddUserRevoke(CommandLine& line, flags::App* noun);
+void AddAudit(CommandLine& line);
 void AddDemo(CommandLine& line);
 
 }  // namespace homeport::cli

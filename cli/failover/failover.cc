@@ -226,7 +226,8 @@ int Apply(const Globals& globals, const Options& options) {
   }
   const auto cluster = FailoverCluster::Connect(globals, options.heir);
   if (!cluster.ok()) return PrintError(kVerb, cluster.status());
-  if (Status bad = CheckAuthority((*cluster)->client()); !bad.ok()) return PrintError(kVerb, bad);
+  if (Status bad = CheckAuthority((*cluster)->client(), kVerb); !bad.ok())
+    return PrintError(kVerb, bad);
   const auto sides = SidesOf((*cluster)->config(), options);
   auto facts = (*cluster)->Gather(*sides);
   if (!facts.ok()) return PrintError(kVerb, facts.status());
@@ -393,7 +394,8 @@ int Abort(const Globals& globals) {
   constexpr const char* kVerb = "region failover abort";
   const auto cluster = FailoverCluster::Connect(globals, "");
   if (!cluster.ok()) return PrintError(kVerb, cluster.status());
-  if (Status bad = CheckAuthority((*cluster)->client()); !bad.ok()) return PrintError(kVerb, bad);
+  if (Status bad = CheckAuthority((*cluster)->client(), kVerb); !bad.ok())
+    return PrintError(kVerb, bad);
   const auto view = (*cluster)->View();
   if (!view.ok()) return PrintError(kVerb, view.status());
   const auto& attempt = view->record.state.attempt;

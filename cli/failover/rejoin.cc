@@ -312,7 +312,8 @@ int Rejoin(const Globals& globals, const Options& options) {
   if (!turn.ok()) return PrintError(kVerb, turn.status());
   auto cluster = FailoverCluster::Connect(globals, "");
   if (!cluster.ok()) return PrintError(kVerb, cluster.status());
-  if (Status bad = CheckAuthority((*cluster)->client()); !bad.ok()) return PrintError(kVerb, bad);
+  if (Status bad = CheckAuthority((*cluster)->client(), kVerb); !bad.ok())
+    return PrintError(kVerb, bad);
   uint64_t record = 0;
   const auto region = RejoinOrFind(**cluster, options, &record);
   if (!region.ok()) return PrintError(kVerb, region.status());

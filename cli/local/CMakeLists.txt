@@ -1,1 +1,1 @@
-homeport_folder(COLD USES daemon/node cli/common)
+homeport_folder(COLD USES daemon/node cli/security)

@@ -14,6 +14,7 @@
 #include <thread>
 
 #include "cli/common/cluster.h"
+#include "cli/common/credentials.h"
 #include "cli/local/make_region.h"
 #include "cli/local/up_state.h"
 #include "core/io/files.h"
@@ -92,8 +93,15 @@ int Supervise(const ClusterConfig& config, const UpOptions& options, int told) {
 Result<ClusterConfig> OpenOrMake(const MakeClusterOptions& make, bool* made) {
   const std::string file = make.data + '/' + kConfigName;
   *made = !core::Exists(file);
-  if (*made) return MakeCluster(make);
-  ASSIGN_OR_RETURN(ClusterConfig config, core::LoadClusterConfig(file));
+  ASSIGN_OR_RETURN(ClusterConfig config, *made ? MakeCluster(make) : core::LoadClusterConfig(file));
+  if (make.secure &&
+      (config.security.tls != core::TlsMode::kRequire || !config.security.auth.is_on())) {
+    return Status::BadRequest(fmt::format(
+        "--secure is for a new cluster; docs/security.md shows how to secure the one in {}",
+        make.data));
+  }
+  RETURN_IF_ERROR(UseCredentials({}, config));
+  if (*made) return config;
   for (size_t i = 0; make.nodes > 0 && !IsUp(make.data) && i < config.regions.size(); ++i) {
     const core::RegionConfig& region = config.regions[i];
     // A region that was failed over only serves its tail. `region rejoin` has renamed most of them.

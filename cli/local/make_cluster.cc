@@ -16,6 +16,7 @@
 
 #include "cli/common/cluster.h"
 #include "cli/local/staged_directory.h"
+#include "cli/security/cert_store.h"
 #include "coordination/backends/coordination_server.h"
 #include "coordination/backends/open.h"
 #include "core/io/files.h"
@@ -172,6 +173,13 @@ ClusterConfig ConfigFor(const MakeClusterOptions& options, int* next_port) {
     rules.marks = "[]\\`_^{|}-";
     rules.letter_first = false;
   }
+  if (options.secure) {
+    config.security.tls = core::TlsMode::kRequire;
+    config.security.auth = {.issuer = "homeport:" + config.cluster,
+                            .audience = "homeport",
+                            .keys = config.security.certs + '/' + kTokenKeysFile,
+                            .operator_tokens = true};
+  }
   config.coordination.kind = core::CoordinationKind::kEmbedded;
   config.coordination.endpoints = {fmt::format("tcp://127.0.0.1:{}", port++)};
   config.coordination.http = fmt::format("127.0.0.1:{}", port++);
@@ -273,6 +281,11 @@ Result<ClusterConfig> MakeCluster(const MakeClusterOptions& options) {
     }
     RETURN_IF_ERROR(coordination::FormatCoordination(coordination::CoordinationDirectory(staged),
                                                      staged.cluster));
+    if (options.secure) {
+      staged.file = staged.data + '/' + kConfigName;
+      RETURN_IF_ERROR(CertStore(staged).CreateMissing(kCertificateLifetime).status());
+      RETURN_IF_ERROR(CertStore(staged).CreateTokenKey());
+    }
     if (options.wan) {
       RETURN_IF_ERROR(core::WriteFileAtomically(staged.data + '/' + kWanConfigName,
                                                 WanConfig(wan_control_port)));

@@ -151,7 +151,8 @@ int Add(const Globals& globals, const Options& options) {
   if (!turn.ok()) return PrintError(kVerb, turn.status());
   const auto connection = ConnectCluster(globals, kSourceTimeout);
   if (!connection.ok()) return PrintError(kVerb, connection.status());
-  if (Status bad = CheckAuthority(*connection->client); !bad.ok()) return PrintError(kVerb, bad);
+  if (Status bad = CheckAuthority(*connection->client, kVerb); !bad.ok())
+    return PrintError(kVerb, bad);
   std::string from;
   std::optional<Journal> journal;
   const auto region = AddOrFind(*connection, options, &from, &journal);

@@ -17,6 +17,7 @@
 
 #include "cli/common/http_get.h"
 #include "cli/local/make_cluster.h"
+#include "cli/security/cert_store.h"
 #include "coordination/backends/coordination_server.h"
 #include "coordination/backends/open.h"
 #include "core/io/log.h"
@@ -149,6 +150,15 @@ void FormatNewStore(const core::ClusterConfig& config, const core::RegionConfig&
   };
   if (core::Exists(dir) || std::ranges::any_of(region.nodes, has_run)) return;
   (void)coordination::FormatCoordination(dir, config.cluster).ok();
+}
+
+// A process that was added to the configuration needs a certificate before it starts. If this
+// fails, the process reports it.
+void IssueMissingCertificates(const std::string& config_file) {
+  const auto config = core::LoadClusterConfig(config_file);
+  if (!config.ok() || config->security.tls == core::TlsMode::kOff) return;
+  const CertStore store(*config);
+  if (store.HasAuthorityKey()) (void)store.CreateMissing(kCertificateLifetime).ok();
 }
 
 }  // namespace
@@ -314,6 +324,7 @@ bool Supervisor::TakeSignal(int signal) {
 }
 
 void Supervisor::Start(Child& child) {
+  IssueMissingCertificates(options_.config.file);
   std::vector<char*> argv;
   for (std::string& argument : child.command) argv.push_back(argument.data());
   argv.push_back(nullptr);

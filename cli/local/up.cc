@@ -21,6 +21,7 @@ struct Options {
   uint16_t base_port = 0;
   bool wan = false;
   bool irc_names = false;
+  bool secure = false;
   bool processes = false;
   bool detach = false;
   bool no_restart = false;
@@ -40,6 +41,7 @@ Result<MakeClusterOptions> MakeOptions(const Globals& globals, const Options& op
   if (options.placement == "together") make.placement = core::Placement::kTogether;
   make.base_port = options.base_port;
   make.wan = options.wan;
+  make.secure = options.secure;
   make.irc_names = options.irc_names;
   return make;
 }
@@ -71,6 +73,8 @@ void AddMakeOptions(flags::App* command, const std::shared_ptr<Options>& options
                       "A new cluster's first port; 0 picks free ports. It needs 9 ports per\n"
                       "region, 6 more for each additional replica group, 3 more for each\n"
                       "node, and 2 for the coordinator");
+  command->add_flag("--secure", options->secure,
+                    "Make a new cluster require TLS and tokens. Its CA is DIR/certs/ca.crt");
   command->add_flag("--irc-names", options->irc_names,
                     "Allow any IRC nick as a handle in a new cluster");
   command->add_flag("--wan", options->wan,
@@ -96,9 +100,11 @@ void PrintCluster(const Globals& globals, const ClusterConfig& config, std::stri
   }
   Table table({"REGION", "GATEWAY", "API", "METRICS"});
   for (const core::RegionConfig& region : config.regions) {
+    const char* const scheme =
+        config.security.tls >= core::TlsMode::kPrefer ? "https://" : "http://";
     const auto add = [&](const std::string& name, const auto& where) {
-      table.Add({name, where.gateway, where.api.empty() ? "-" : "http://" + where.api,
-                 "http://" + where.http + "/metrics"});
+      table.Add({name, where.gateway, where.api.empty() ? "-" : scheme + where.api,
+                 scheme + where.http + "/metrics"});
     };
     if (region.nodes.empty()) add(region.name, region);
     for (const core::NodeConfig& node : region.nodes) add(region.name + '/' + node.zone, node);

@@ -1,1 +1,1 @@
-homeport_folder(COLD USES cli/common)
+homeport_folder(COLD USES cli/security cli/common)

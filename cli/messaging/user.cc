@@ -96,6 +96,7 @@ void AddUser(CommandLine& line) {
       ->required()
       ->type_name("NAME=VALUE");
   AddMigrate(line, noun);
+  AddUserRevoke(line, noun);
   line.Add(noun, "list", "List all users", [&globals] { return List(globals); })
       ->example("homeport user list");
 }

@@ -255,7 +255,7 @@ Status ConvertRegion(const Globals& globals, const NodeOptions& options) {
         "this command is for a cluster that `homeport up` runs on this machine. On separate hosts, "
         "follow docs/zones.md");
   }
-  RETURN_IF_ERROR(CheckAuthority(*connection.client));
+  RETURN_IF_ERROR(CheckAuthority(*connection.client, "node convert"));
   if (const core::RegionConfig& region = *config.FindRegion(options.target); region.nodes.empty()) {
     RETURN_IF_ERROR(CheckSource(*connection.client, region.name));
     core::Context context;

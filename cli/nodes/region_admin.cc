@@ -101,7 +101,8 @@ Result<std::unique_ptr<RegionAdmin>> RegionAdmin::Open(const Globals& globals,
   std::unique_ptr<RegionAdmin> admin(new RegionAdmin());
   ASSIGN_OR_RETURN(admin->connection_, ConnectCluster(via, kCallTimeout));
   ASSIGN_OR_RETURN(admin->region_, RegionWithNodes(admin->config(), region));
-  RETURN_IF_ERROR(CheckAuthority(admin->client()));
+  RETURN_IF_ERROR(
+      CheckAuthority(admin->client(), "a change of the nodes of " + region, core::Role::kOperator));
   ASSIGN_OR_RETURN(admin->store_, router::RecordStore::Open(admin->context_, admin->config(),
                                                             admin->region(), kCallTimeout));
   return admin;

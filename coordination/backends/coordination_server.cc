@@ -105,7 +105,8 @@ class CoordinationServerImpl final : public CoordinationServer {
     RETURN_IF_ERROR(store_->Write(output.batch));
     for (StoreMachine::Reply& reply : output.replies) {
       socket_->Send(reply.to.peer,
-                    {core::SharedBytes(EncodeAnswer({reply.to.number, std::move(reply.answer)}))}, kAnswersQueuedBytesMax);
+                    {core::SharedBytes(EncodeAnswer({reply.to.number, std::move(reply.answer)}))},
+                    kAnswersQueuedBytesMax);
     }
     socket_->Flush();
     return {};
@@ -128,7 +129,8 @@ class CoordinationServerImpl final : public CoordinationServer {
     }
     const core::CallerPtr& caller = socket_->caller();
     const bool is_known = caller != nullptr && caller->identity;
-    const Status allowed = is_known ? CheckAccess(region_, *caller->identity, request->request) : Status();
+    const Status allowed =
+        is_known ? CheckAccess(region_, *caller->identity, request->request) : Status();
     if (!allowed.ok()) {
       security_.Refuse(core::Refusal::kForbidden, *caller, DescribeRequest(request->request),
                        allowed.message());
@@ -137,7 +139,8 @@ class CoordinationServerImpl final : public CoordinationServer {
     }
     const size_t replies_before = output->replies.size();
     machine_->Step(SteadyNow(), {peer, request->number}, request->request, output);
-    if (!is_known || !caller->identity->IsAtLeast(core::Role::kViewer) || !IsWrite(request->request)) {
+    if (!is_known || !caller->identity->IsAtLeast(core::Role::kViewer) ||
+        !IsWrite(request->request)) {
       return;
     }
     std::string outcome = "OK";
@@ -195,7 +198,11 @@ Result<std::unique_ptr<CoordinationServer>> CoordinationServer::Open(
     return Status(machine.status().code(),
                   fmt::format("{}: {}", options.dir, machine.status().message()));
   }
-  ASSIGN_OR_RETURN(auto socket, core::ZmtpRouter::Listen({.endpoint = options.endpoint, .message_bytes_max = kRequestFrameBytesMax, .turn_bytes = kRequestFrameBytesMax, .spares_descriptors = false}));
+  ASSIGN_OR_RETURN(auto socket,
+                   core::ZmtpRouter::Listen({.endpoint = options.endpoint,
+                                             .message_bytes_max = kRequestFrameBytesMax,
+                                             .turn_bytes = kRequestFrameBytesMax,
+                                             .spares_descriptors = false}));
   core::LogInfo("coordinator_started",
                 {{"dir", options.dir},
                  {"endpoint", socket->endpoint()},

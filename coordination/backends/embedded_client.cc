@@ -65,7 +65,8 @@ class EmbeddedClient final : public QueuedClient {
       const auto number = it->first;
       auto& pending = it->second;  // Clang 14 cannot capture a structured binding.
       if (pending.call.until <= now) {
-        queue_.PutAnswer(number, NoAnswer(pending.sent && IsWrite(pending.call.request), TlsFailure()));
+        queue_.PutAnswer(number,
+                         NoAnswer(pending.sent && IsWrite(pending.call.request), TlsFailure()));
         it = pending_.erase(it);
         continue;
       }
@@ -128,8 +129,9 @@ class EmbeddedClient final : public QueuedClient {
 core::Result<std::unique_ptr<CoordinationClient>> OpenEmbedded(core::Context& context,
                                                                const std::string& cluster,
                                                                const std::string& endpoint) {
-  ASSIGN_OR_RETURN(auto socket, core::DealerSocket::Connect(context, endpoint, kFrameBytesMax,
-                                                            core::WhenDown::kDrop, "", nullptr, {core::ExpectedPeer::Kind::kCoordinator}));
+  ASSIGN_OR_RETURN(auto socket, core::DealerSocket::Connect(
+                                    context, endpoint, kFrameBytesMax, core::WhenDown::kDrop, "",
+                                    nullptr, {core::ExpectedPeer::Kind::kCoordinator}));
   return std::unique_ptr<CoordinationClient>(
       std::make_unique<EmbeddedClient>(cluster, endpoint, std::move(socket)));
 }

@@ -36,8 +36,13 @@ constexpr Duration kMemberStatusWithin = std::chrono::seconds(1);
 
 class EtcdClient final : public QueuedClient {
  public:
-  EtcdClient(const std::string& cluster, std::vector<std::string> endpoints, const core::EtcdAccess& access)
-      : json_(cluster), endpoints_(std::move(endpoints)), access_(access), login_(access), members_(endpoints_.size()) {
+  EtcdClient(const std::string& cluster, std::vector<std::string> endpoints,
+             const core::EtcdAccess& access)
+      : json_(cluster),
+        endpoints_(std::move(endpoints)),
+        access_(access),
+        login_(access),
+        members_(endpoints_.size()) {
     thread_ = std::thread([this] { Run(); });
   }
   ~EtcdClient() override {
@@ -119,7 +124,8 @@ class EtcdClient final : public QueuedClient {
           continue;
         }
       }
-      const bool may_begin = is_logged_in && (!is_write || members_.IsTrusted(now, members_.current()));
+      const bool may_begin =
+          is_logged_in && (!is_write || members_.IsTrusted(now, members_.current()));
       if (pending.transfer == 0 && may_begin && pending.again_at <= now) {
         BeginCall(transfers, now, &pending);
       }

@@ -20,7 +20,8 @@ core::Result<std::unique_ptr<CoordinationClient>> OpenCoordination(
 core::Result<std::unique_ptr<CoordinationClient>> OpenStore(core::Context& context,
                                                             const std::string& cluster,
                                                             const core::CoordinationConfig& store) {
-  if (store.kind == core::CoordinationKind::kEtcd) return OpenEtcd(cluster, store.endpoints, store.etcd);
+  if (store.kind == core::CoordinationKind::kEtcd)
+    return OpenEtcd(cluster, store.endpoints, store.etcd);
   return OpenEmbedded(context, cluster, store.endpoints.at(0));
 }
 

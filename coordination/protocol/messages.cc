@@ -96,7 +96,8 @@ Status Check(const AskStatus&) {
 
 core::Status NoAnswer(bool perhaps_written, const std::string& reason) {
   const core::Status status = NoAnswer(perhaps_written);
-  return {status.code(), reason.empty() ? status.message() : status.message() + " (" + reason + ")"};
+  return {status.code(),
+          reason.empty() ? status.message() : status.message() + " (" + reason + ")"};
 }
 
 bool IsKey(std::string_view text) {

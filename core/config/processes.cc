@@ -33,14 +33,19 @@ ProcessInfo NodeProcess(const RegionConfig& region, uint8_t number, const Daemon
           daemon.gateway,
           daemon.http,
           daemon.api,
-          {listened(daemon.gateway_listen, daemon.gateway), listened(daemon.http_listen, daemon.http),
-           listened(daemon.api_listen, daemon.api)}};
+          {listened(daemon.gateway_listen, daemon.gateway),
+           listened(daemon.http_listen, daemon.http), listened(daemon.api_listen, daemon.api)}};
 }
 
 void AddCoordinator(const CoordinationConfig& store, const std::string& region,
                     std::vector<ProcessInfo>* processes) {
   if (store.kind != CoordinationKind::kEmbedded) return;
-  processes->push_back({Role::kCoordinator, region, 0, store.endpoints.at(0), store.http, "",
+  processes->push_back({Role::kCoordinator,
+                        region,
+                        0,
+                        store.endpoints.at(0),
+                        store.http,
+                        "",
                         {store.ListenEndpoint(), store.ListenHttp()}});
 }
 
@@ -65,8 +70,12 @@ std::vector<ProcessInfo> ProcessesOf(const ClusterConfig& config) {
     }
     for (size_t i = 0; i < region.replicas.size(); ++i) {
       const ReplicaConfig& replica = region.replicas[i];
-      processes.push_back({Role::kReplica, region.DirectoryName(), region.NumberOfReplica(i),
-                           replica.endpoint, replica.http, "",
+      processes.push_back({Role::kReplica,
+                           region.DirectoryName(),
+                           region.NumberOfReplica(i),
+                           replica.endpoint,
+                           replica.http,
+                           "",
                            {replica.ListenEndpoint(), replica.ListenHttp()}});
     }
     AddCoordinator(region.store, region.DirectoryName(), &processes);

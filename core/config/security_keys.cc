@@ -142,7 +142,8 @@ std::string FormatAuth(const AuthConfig& config) {
                      KeyIfSet("audience", config.audience) + KeyIfSet("jwks_url", config.jwks_url);
   for (const auto& [key, member] : kAuthFiles) text += KeyIfSet(key, config.*member);
   if (config.subject != SubjectForm::kAny) {
-    text += fmt::format("subject = \"{}\"\n", kSubjectForms.at(static_cast<size_t>(config.subject)));
+    text +=
+        fmt::format("subject = \"{}\"\n", kSubjectForms.at(static_cast<size_t>(config.subject)));
   }
   if (config.operator_tokens) text += "operator_tokens = true\n";
   if (config.user_rate != AuthConfig().user_rate) {

@@ -111,7 +111,8 @@ class DealerSocket {
   static Result<std::unique_ptr<DealerSocket>> Connect(
       Context& context, const std::string& endpoint, uint64_t frame_bytes_max,
       WhenDown when_down = WhenDown::kQueue, const PeerId& identity = "",
-      const std::function<void(DealerSocket&)>& prepare = nullptr, const ExpectedPeer& expected = {});
+      const std::function<void(DealerSocket&)>& prepare = nullptr,
+      const ExpectedPeer& expected = {});
   ~DealerSocket();
   DealerSocket(const DealerSocket&) = delete;
   DealerSocket& operator=(const DealerSocket&) = delete;
@@ -120,7 +121,7 @@ class DealerSocket {
   bool Send(Frames frames);
   uint64_t dropped() const { return dropped_; }
   Pollable* pollable() { return &pollable_; }
-  void* raw() const { return raw_; }  // Null with TLS.
+  void* raw() const { return raw_; }                            // Null with TLS.
   ThreadedDealer* threaded() const { return threaded_.get(); }  // Null without TLS.
   // Returns the context that the socket is in, which may be one of its own.
   Context& context() const;

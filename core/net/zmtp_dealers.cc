@@ -103,7 +103,8 @@ struct ZmtpDealers::Impl {
   }
   ~Impl() {
     for (auto& [link, peer] : peers) {
-      if (peer.is_up()) peer.connection->queue.WriteTo(peer.connection->fd, peer.connection->tls.get());
+      if (peer.is_up())
+        peer.connection->queue.WriteTo(peer.connection->fd, peer.connection->tls.get());
     }
     ::close(events_of);
   }
@@ -208,7 +209,8 @@ void ZmtpDealers::Impl::Read(Link link, Peer& peer) {
   Connection& connection = *peer.connection;
   for (size_t read = 0; read < options.turn_bytes;) {
     const std::span<char> room = connection.session.room();
-    const std::span<char> into = tls == nullptr && room.size() > buffer.size() ? room : std::span<char>(buffer);
+    const std::span<char> into =
+        tls == nullptr && room.size() > buffer.size() ? room : std::span<char>(buffer);
     const ssize_t got = ::recv(connection.fd, into.data(), into.size(), MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (got <= 0 && tls != nullptr && connection.is_connected && !connection.tls->is_open()) {
@@ -279,7 +281,8 @@ void ZmtpDealers::Impl::Write(Link link, Connection& connection) const {
 
 // ---- the sockets
 
-ZmtpDealers::ZmtpDealers(ZmtpDealersOptions options) : impl_(std::make_unique<Impl>(std::move(options))) {}
+ZmtpDealers::ZmtpDealers(ZmtpDealersOptions options)
+    : impl_(std::make_unique<Impl>(std::move(options))) {}
 ZmtpDealers::~ZmtpDealers() = default;
 
 Status ZmtpDealers::Connect(Link link, const std::string& endpoint) {

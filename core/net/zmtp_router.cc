@@ -295,7 +295,8 @@ void ZmtpRouter::Impl::Refuse(uint64_t number, Refusal reason, std::string why) 
 void ZmtpRouter::Impl::CloseDistrusted() {
   std::vector<uint64_t> distrusted;
   for (auto& [number, connection] : connections) {
-    if (connection.tls != nullptr && !connection.tls->IsStillTrusted()) distrusted.push_back(number);
+    if (connection.tls != nullptr && !connection.tls->IsStillTrusted())
+      distrusted.push_back(number);
   }
   for (const uint64_t number : distrusted) {
     Refuse(number, Refusal::kCertificate, connections.at(number).tls->failure());
@@ -311,21 +312,23 @@ void ZmtpRouter::Impl::AcceptLater() {
 void ZmtpRouter::Impl::Read(uint64_t number, Connection& connection) {
   for (size_t read = 0; read < options.turn_bytes;) {
     const std::span<char> room = connection.session.room();
-    const std::span<char> into = connection.tls == nullptr && room.size() > buffer.size() ? room : std::span<char>(buffer);
+    const std::span<char> into =
+        connection.tls == nullptr && room.size() > buffer.size() ? room : std::span<char>(buffer);
     const ssize_t got = ::recv(connection.fd, into.data(), into.size(), MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (got <= 0) return Close(number);
     const auto size = static_cast<size_t>(got);
     const std::string_view bytes(into.data(), size);
-    if (connection.is_stranger && (connection.stranger_bytes += size) > options.stranger_bytes_max) {
+    if (connection.is_stranger &&
+        (connection.stranger_bytes += size) > options.stranger_bytes_max) {
       return Refuse(number, Refusal::kLimit, "it sent too much before it was authenticated");
     }
     if (connection.is_opening && connection.tls == nullptr) {
       if (bytes.front() == kTlsFirstByte) {
-        connection.tls = TlsSession::Accept(options.security.tls,
-                                            options.proof == PeerProof::kCertificate
-                                                ? ClientCertificate::kRequired
-                                                : ClientCertificate::kOptional);
+        connection.tls =
+            TlsSession::Accept(options.security.tls, options.proof == PeerProof::kCertificate
+                                                         ? ClientCertificate::kRequired
+                                                         : ClientCertificate::kOptional);
       } else if (options.security.requires_tls()) {
         return Refuse(number, Refusal::kClearText, "TLS is required");
       } else {
@@ -500,7 +503,8 @@ void ZmtpRouter::Impl::Write(uint64_t number, Connection& connection) {
   connection.waits_for_room = waits;
   const uint32_t awaited = EPOLLIN | (waits ? uint32_t{EPOLLOUT} : 0);
   CHECK(Watch(EPOLL_CTL_MOD, connection.fd, number, awaited, connection.is_opening) ||
-            connection.is_deaf, "it is watched already", errno);
+            connection.is_deaf,
+        "it is watched already", errno);
 }
 
 void ZmtpRouter::Impl::Close(uint64_t number) {
@@ -514,7 +518,8 @@ void ZmtpRouter::Impl::Close(uint64_t number) {
   connections.erase(found);
 }
 
-bool ZmtpRouter::Impl::Watch(int change, int fd, uint64_t number, uint32_t for_events, bool is_opening) const {
+bool ZmtpRouter::Impl::Watch(int change, int fd, uint64_t number, uint32_t for_events,
+                             bool is_opening) const {
   epoll_event event = {};
   event.events = for_events;
   event.data.u64 = number;

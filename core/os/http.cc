@@ -40,7 +40,8 @@ httplib::Server::Handler Answer(std::function<Health()> ask) {
 class HttpServerThread final : public HttpServer {
  public:
   HttpServerThread(std::shared_ptr<prometheus::Registry> registry, std::function<Health()> healthy,
-                   std::function<Health()> ready, std::function<void()> before_scrape, const Security& security)
+                   std::function<Health()> ready, std::function<void()> before_scrape,
+                   const Security& security)
       : server_(security) {
     server_.new_task_queue = [] { return new httplib::ThreadPool(kThreads); };
     server_.set_socket_options(ReuseAddressOnly);
@@ -51,8 +52,8 @@ class HttpServerThread final : public HttpServer {
     server_.Get("/healthz", Answer(std::move(healthy)));
     server_.Get("/readyz", Answer(std::move(ready)));
     server_.Get("/metrics",
-                [registry = std::move(registry), before_scrape = std::move(before_scrape), security](
-                    const httplib::Request&, httplib::Response& response) {
+                [registry = std::move(registry), before_scrape = std::move(before_scrape),
+                 security](const httplib::Request&, httplib::Response& response) {
                   if (before_scrape) before_scrape();
                   std::ostringstream text;
                   prometheus::TextSerializer().Serialize(text, registry->Collect());
@@ -113,8 +114,9 @@ Result<std::unique_ptr<HttpServer>> HttpServer::Start(
     return Status::BadRequest(
         fmt::format("cannot serve HTTP on \"{}\": expected HOST:PORT", address));
   }
-  auto server = std::make_unique<HttpServerThread>(std::move(registry), std::move(healthy),
-                                                   std::move(ready), std::move(before_scrape), security);
+  auto server =
+      std::make_unique<HttpServerThread>(std::move(registry), std::move(healthy), std::move(ready),
+                                         std::move(before_scrape), security);
   RETURN_IF_ERROR(server->Listen(*parsed));
   return std::unique_ptr<HttpServer>(std::move(server));
 }

@@ -36,7 +36,8 @@ class HttpServer {
                                                    std::shared_ptr<prometheus::Registry> registry,
                                                    std::function<Health()> healthy,
                                                    std::function<Health()> ready,
-                                                   std::function<void()> before_scrape = {}, Security security = ProcessSecurity());
+                                                   std::function<void()> before_scrape = {},
+                                                   Security security = ProcessSecurity());
   virtual ~HttpServer() = default;
   // With the real port.
   virtual const std::string& address() const = 0;

@@ -67,7 +67,8 @@ std::optional<Caller> Admit(const Security& security, socket_t socket, BlockingS
     return caller;
   }
   const TlsSession& session = *stream->session();
-  if (!session.failure().empty()) security.Refuse(session.refusal(), caller, what, session.failure());
+  if (!session.failure().empty())
+    security.Refuse(session.refusal(), caller, what, session.failure());
   return std::nullopt;
 }
 

@@ -25,9 +25,8 @@ std::string CertsDirectory(const ClusterConfig& config) {
 TlsOptions ClusterTlsOptions(const ClusterConfig& config, const std::string& cert,
                              const std::string& key) {
   const std::string directory = CertsDirectory(config) + '/';
-  TlsOptions options{{directory + kCaFile, cert, key, directory + kDenyFile},
-                     config.security.tls,
-                     config.cluster};
+  TlsOptions options{
+      {directory + kCaFile, cert, key, directory + kDenyFile}, config.security.tls, config.cluster};
   for (const ProcessInfo& process : ProcessesOf(config)) {
     if (!process.endpoint.empty()) options.servers[process.endpoint] = ExpectedAt(process);
   }

@@ -26,7 +26,8 @@ TlsOptions ClusterTlsOptions(const ClusterConfig& config, const std::string& cer
 std::string CertificateStemOf(const ClusterConfig& config, const ProcessInfo& process);
 
 // Returns null if TLS is off. Fails if the certificate is missing, or is for another process.
-Result<std::shared_ptr<Tls>> OpenProcessTls(const ClusterConfig& config, const ProcessInfo& process);
+Result<std::shared_ptr<Tls>> OpenProcessTls(const ClusterConfig& config,
+                                            const ProcessInfo& process);
 // Returns the certificate that the HTTP API shows instead of the process's, or null.
 Result<std::shared_ptr<Tls>> OpenPublicTls(const ClusterConfig& config);
 

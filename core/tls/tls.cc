@@ -31,7 +31,8 @@ Result<std::shared_ptr<const TlsMaterial>> LoadMaterial(
   ASSIGN_OR_RETURN(auto loaded, TlsMaterial::Parse(options, std::move(texts)));
   const std::optional<PeerIdentity>& was = present->identity;
   const std::optional<PeerIdentity>& is = loaded->identity;
-  if (was && is && IsServerRole(was->role) && (is->role != was->role || is->region != was->region)) {
+  if (was && is && IsServerRole(was->role) &&
+      (is->role != was->role || is->region != was->region)) {
     return Status::BadRequest(options.files.cert + " is now for another role or region");
   }
   return loaded;

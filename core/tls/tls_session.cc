@@ -142,7 +142,8 @@ std::string TlsSession::WhyNotExpected(const PeerIdentity& identity) const {
     return fmt::format("a {} does not belong at this address", RoleName(identity.role));
   }
   if (expected_->region && identity.region != *expected_->region) {
-    return fmt::format("it is of region \"{}\", not of \"{}\"", identity.region, *expected_->region);
+    return fmt::format("it is of region \"{}\", not of \"{}\"", identity.region,
+                       *expected_->region);
   }
   return "";
 }

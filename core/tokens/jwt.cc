@@ -91,7 +91,8 @@ Result<Claims> ReadClaims(std::string_view payload_text, const AuthConfig& confi
   }
   Claims claims;
   const auto subject = payload.find("sub");
-  if (subject != payload.end() && subject->is_string()) claims.subject = subject->get<std::string>();
+  if (subject != payload.end() && subject->is_string())
+    claims.subject = subject->get<std::string>();
   if (claims.subject.empty() || claims.subject.size() > kSubjectBytesMax) {
     return BadClaim("sub", "a string with an account's name or uin");
   }

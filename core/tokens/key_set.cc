@@ -68,7 +68,8 @@ Status BadToken(std::string why) {
 Status KeySet::AddPublicKeys(std::string_view text, const std::string& source) {
   if (text.find("PRIVATE KEY-----") != std::string_view::npos) {
     return Status::BadRequest(fmt::format(
-        "{} holds a private key; servers need only the public one: `openssl pkey -pubout`", source));
+        "{} holds a private key; servers need only the public one: `openssl pkey -pubout`",
+        source));
   }
   nlohmann::json listed = nlohmann::json::parse(text, nullptr, false);
   if (listed.is_object()) {
@@ -138,7 +139,8 @@ Result<std::string> KeySet::Open(std::string_view token, bool* is_key_unknown) c
   if (!header_text || !signature) return malformed;
   const nlohmann::json header = nlohmann::json::parse(*header_text, nullptr, false);
   if (!header.is_object()) return malformed;
-  if (header.contains("crit")) return BadToken("the token needs an extension that is not supported");
+  if (header.contains("crit"))
+    return BadToken("the token needs an extension that is not supported");
   const std::string algorithm = TextOf(header, "alg");
   const std::string id = TextOf(header, "kid");
 

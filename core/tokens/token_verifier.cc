@@ -65,7 +65,8 @@ Result<ClaimsPtr> TokenVerifier::Verify(std::string_view token) {
   }
   Digest digest{};
   crypto_generichash(reinterpret_cast<unsigned char*>(digest.data()), sizeof digest,
-                     reinterpret_cast<const unsigned char*>(token.data()), token.size(), nullptr, 0);
+                     reinterpret_cast<const unsigned char*>(token.data()), token.size(), nullptr,
+                     0);
   Remembered forgotten;  // It is freed after the lock is released.
   std::shared_ptr<const KeySet> keys;
   {

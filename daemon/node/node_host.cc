@@ -197,8 +197,8 @@ void NodeHost::Step(Instant now, replicator::RegionEvent event) {
       command != nullptr ? std::get_if<core::WriteJournal>(&command->command) : nullptr;
   if (journal != nullptr && !IsLeader()) {
     dispatcher_.Receive(now, own_peer_,
-                        SharedBytes(EncodeRequest(command->ticket.value(), *journal)),
-                        &dispatched_, OwnCaller());
+                        SharedBytes(EncodeRequest(command->ticket.value(), *journal)), &dispatched_,
+                        OwnCaller());
     return;
   }
   std::visit(
@@ -264,7 +264,8 @@ void NodeHost::Receive(Instant now, const core::PeerId& from, core::Frames* fram
     const std::optional<ClientPeer> peer = ClientPeerOf(from);
     const bool is_sound = peer && frames->size() == 1;
     dispatcher_.Receive(now, peer.value_or(ClientPeer()),
-                        is_sound ? std::move(frames->front()) : SharedBytes(), &dispatched_, clients_->caller());
+                        is_sound ? std::move(frames->front()) : SharedBytes(), &dispatched_,
+                        clients_->caller());
     Dispatch(now);
   } else if (message->kind == NodeMessage::Kind::kRequest) {
     senders_[message->node] = from;

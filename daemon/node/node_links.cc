@@ -30,7 +30,8 @@ void ConnectAll(const std::map<NodeNumber, std::string>& endpoints, core::ZmtpDe
   }
   core::ExpectedPeer expected{core::ExpectedPeer::Kind::kGateway};
   const std::shared_ptr<core::Tls> tls = core::ProcessSecurity().tls;
-  if (const auto own = tls != nullptr ? tls->identity() : std::nullopt) expected.region = own->region;
+  if (const auto own = tls != nullptr ? tls->identity() : std::nullopt)
+    expected.region = own->region;
   for (const auto& [node, endpoint] : endpoints) {
     const core::Status connected = sockets->Connect(node.value(), endpoint, expected);
     if (!connected.ok()) core::LogError("node_not_connected", {{"why", connected.message()}});

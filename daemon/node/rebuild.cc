@@ -89,7 +89,8 @@ Result<std::vector<std::unique_ptr<Lender>>> ConnectToPeers(core::Context& conte
     ASSIGN_OR_RETURN(auto socket,
                      core::DealerSocket::Connect(
                          context, peer.gateway, kSnapshotRowsBytesMax, core::WhenDown::kDrop,
-                         NewSealedId(key, SealedRole::kOperator, core::RandomBits()), nullptr, {core::ExpectedPeer::Kind::kGateway}));
+                         NewSealedId(key, SealedRole::kOperator, core::RandomBits()), nullptr,
+                         {core::ExpectedPeer::Kind::kGateway}));
     lenders.push_back(std::make_unique<Lender>(peer, std::move(socket), own.copy));
   }
   return lenders;

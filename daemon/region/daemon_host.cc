@@ -56,8 +56,8 @@ class DaemonHost final : public HostLoop {
     // A request is one frame. Anything else is as malformed as no bytes at all.
     const std::optional<ClientPeer> peer = ClientPeerOf(from);
     const bool is_sound = peer && frames->size() == 1;
-    gateway_.Receive(now, peer.value_or(ClientPeer()), clients_->caller().get(), is_sound ? frames->front().view() : "",
-                     &output_);
+    gateway_.Receive(now, peer.value_or(ClientPeer()), clients_->caller().get(),
+                     is_sound ? frames->front().view() : "", &output_);
   }
   core::Health Look(Instant, const replicator::RegionStatus& status, core::Health ready) override {
     keeper_->SetWriters(OpenWritersOf(self_.incarnation, status));

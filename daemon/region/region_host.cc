@@ -265,7 +265,8 @@ void HostLoop::ReceiveRequests(Instant now) {
   core::PeerId id;
   core::Frames frames;
   const uint64_t reply_bytes_max = gateway_.stats().reply_bytes + kReplyBytesPerTurn;
-  const Instant until = security_.tokens != nullptr ? SteadyNow() + kVerifyingPerTurn : Instant::max();
+  const Instant until =
+      security_.tokens != nullptr ? SteadyNow() + kVerifyingPerTurn : Instant::max();
   for (int i = 1; i <= kRequestsPerTurn && gateway_.stats().reply_bytes < reply_bytes_max; ++i) {
     if (until != Instant::max() && i % kRequestsPerLookAtClock == 0 && SteadyNow() > until) break;
     if (!clients_->Receive(&id, &frames)) break;

@@ -30,7 +30,11 @@ Incarnation RegionOf(core::ZmtpDealers::Link link) {
 }  // namespace
 
 RegionQueues::RegionQueues(const core::ClusterConfig* config, Incarnation self)
-    : config_(config), self_(self), neighbours_(*config, self), sockets_({.message_bytes_max = 2 * quorum_queue::kFrameBytesMax, .frames_max = core::kFramesMax}) {}
+    : config_(config),
+      self_(self),
+      neighbours_(*config, self),
+      sockets_({.message_bytes_max = 2 * quorum_queue::kFrameBytesMax,
+                .frames_max = core::kFramesMax}) {}
 
 Status RegionQueues::Connect(core::Context& context, const std::vector<quorum_queue::Group>& own) {
   RETURN_IF_ERROR(neighbours_.Connect(context));

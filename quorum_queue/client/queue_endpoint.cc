@@ -27,8 +27,9 @@ core::Status QueueClient::Set(const std::vector<Endpoint>& endpoints) {
       connections_.push_back({endpoint, std::move(known->socket)});
       continue;
     }
-    ASSIGN_OR_RETURN(auto socket, core::DealerSocket::Connect(context_, endpoint.endpoint,
-                                                              kFrameBytesMax, when_down_, "", nullptr, {core::ExpectedPeer::Kind::kReplica}));
+    ASSIGN_OR_RETURN(auto socket, core::DealerSocket::Connect(
+                                      context_, endpoint.endpoint, kFrameBytesMax, when_down_, "",
+                                      nullptr, {core::ExpectedPeer::Kind::kReplica}));
     connections_.push_back({endpoint, std::move(socket)});
   }
   return {};

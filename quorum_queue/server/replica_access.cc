@@ -58,9 +58,18 @@ bool IsInquiry(const ReplicaRequest& request) {
 }
 
 std::string DescribeRequest(const ReplicaRequest& request) {
-  constexpr std::array kVerbs = {"fence",   "fill",           "append to", "trim",
-                                 "read",    "ask for status", "list",      "recover",
-                                 "restore", "end a restore",  "ask for the process start", "admit"};
+  constexpr std::array kVerbs = {"fence",
+                                 "fill",
+                                 "append to",
+                                 "trim",
+                                 "read",
+                                 "ask for status",
+                                 "list",
+                                 "recover",
+                                 "restore",
+                                 "end a restore",
+                                 "ask for the process start",
+                                 "admit"};
   static_assert(kVerbs.size() == std::variant_size_v<ReplicaRequest>);
   return std::visit(
       [&](const auto& one) -> std::string {

@@ -159,7 +159,8 @@ Status Authorizer::CheckToken(core::Instant now, const core::Claims& claims, con
       verdict->lease.emplace(core::TokenLease{{}, {}, claims.issued_at, claims.expires_at});
   verdict->may_read_bodies = claims.may_read_bodies;
   if (claims.is_service && rule.services) return {};
-  if (claims.operator_role) return CheckOperator(*claims.operator_role, claims.may_read_bodies, rule);
+  if (claims.operator_role)
+    return CheckOperator(*claims.operator_role, claims.may_read_bodies, rule);
   if (claims.is_service || rule.users == Users::kNobody) {
     return Status::Refused(rule.services ? "this needs a token with the scope homeport:service"
                                          : "only operators may do this");

@@ -106,7 +106,8 @@ uint64_t Forwarder::malformed() const {
 
 // ---- a request's way
 
-void Forwarder::Send(Instant now, uint64_t number, const RequestBody& body, std::string_view token, ForwarderOutput* out) {
+void Forwarder::Send(Instant now, uint64_t number, const RequestBody& body, std::string_view token,
+                     ForwarderOutput* out) {
   Request& request = requests_.at(number);
   Link& link = links_.at(request.at);
   UpstreamOutput output;

@@ -73,7 +73,7 @@ class Forwarder {
 
  private:
   struct Request {
-    RequestBody body;  // kept only if it may be forwarded
+    RequestBody body;   // kept only if it may be forwarded
     std::string token;  // Likewise.
     core::Instant waits_until;
     uint32_t hops_left = 0;
@@ -90,7 +90,8 @@ class Forwarder {
     core::Instant greeted_at;
   };
 
-  void Send(core::Instant now, uint64_t number, const RequestBody& body, std::string_view token, ForwarderOutput* out);
+  void Send(core::Instant now, uint64_t number, const RequestBody& body, std::string_view token,
+            ForwarderOutput* out);
   void SendOn(core::Instant now, uint64_t number, ForwarderOutput* out);
   void Take(core::Instant now, core::Incarnation region, UpstreamOutput from, ForwarderOutput* out);
   void Follow(core::Instant now, uint64_t number, const core::Status& moved, ForwarderOutput* out);

@@ -25,7 +25,8 @@ constexpr uint32_t kWatchMs = 60'000;
 RequestBody LookUpOf(const core::Claims& claims, core::SubjectForm form) {
   const std::string& subject = claims.subject;
   uint64_t number = 0;
-  const auto [end, error] = std::from_chars(subject.data(), subject.data() + subject.size(), number);
+  const auto [end, error] =
+      std::from_chars(subject.data(), subject.data() + subject.size(), number);
   const bool is_uin = form != core::SubjectForm::kName && error == std::errc() &&
                       end == subject.data() + subject.size() && !subject.starts_with('0') &&
                       core::BirthIncarnation(core::Uin(number)) != core::Incarnation();
@@ -79,9 +80,10 @@ void StreamSession::WatchToken(StreamOutput* out) {
   auth_->asked = next_token_++;
   AwaitNewsRequest watch{auth_->user, {}, "", kWatchMs};
   watch.watches_token = true;
-  out->asks.push_back({auth_->asked, auth_->user != core::Uin()
-                                         ? RequestBody(std::move(watch))
-                                         : LookUpOf(*auth_->claims, config_->security.auth.subject)});
+  out->asks.push_back(
+      {auth_->asked, auth_->user != core::Uin()
+                         ? RequestBody(std::move(watch))
+                         : LookUpOf(*auth_->claims, config_->security.auth.subject)});
 }
 
 void StreamSession::ConfirmAuthentication(StreamOutput* out) {

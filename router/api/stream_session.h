@@ -95,11 +95,11 @@ class StreamSession {
     std::string token;
     core::ClaimsPtr claims;
     core::Instant ends_at;
-    uint64_t first_ask = 0;                   // The first request that carried `token`.
-    std::optional<nlohmann::json> reply_to;   // The id of an `auth` that has no response yet.
-    core::Uin user;                           // 0 until it has been looked up.
-    uint64_t asked = 0;                       // The look-up or the watch in flight.
-    std::optional<core::Instant> ask_at;      // When to try again.
+    uint64_t first_ask = 0;                  // The first request that carried `token`.
+    std::optional<nlohmann::json> reply_to;  // The id of an `auth` that has no response yet.
+    core::Uin user;                          // 0 until it has been looked up.
+    uint64_t asked = 0;                      // The look-up or the watch in flight.
+    std::optional<core::Instant> ask_at;     // When to try again.
   };
 
   // ---- stream_auth.cc

@@ -129,7 +129,8 @@ void Calls::AskWhetherMoved(Instant now, uint64_t number, Call* call, CallsOutpu
   if (call->inquired == call->target) call->inquired = NextRegion(call->inquired);
   if (call->inquired == call->target) return;
   out->inquiries.push_back(
-      {call->inquired, number + kInquiry, EncodeRequest(number + kInquiry, ShowRequest{subject}, {}, {}, *call->token)});
+      {call->inquired, number + kInquiry,
+       EncodeRequest(number + kInquiry, ShowRequest{subject}, {}, {}, *call->token)});
 }
 
 void Calls::HearWhetherMoved(Instant now, const Response& response, CallsOutput* out) {
@@ -222,8 +223,9 @@ void Calls::Send(Instant now, uint64_t number, Call* call, CallsOutput* out) {
   // Whoever knows less than we do waits until it has heard of the move.
   const MastershipEpoch epoch =
       call->route.kind == Route::Kind::kHome ? EpochOf(call->route.subject) : MastershipEpoch{};
-  out->sends.push_back({call->target, number,
-                        EncodeRequest(number, call->body, epoch, regions_.front().incarnation, *call->token)});
+  out->sends.push_back(
+      {call->target, number,
+       EncodeRequest(number, call->body, epoch, regions_.front().incarnation, *call->token)});
 }
 
 // Under a new number, so that late answers to the old one are no longer heard.

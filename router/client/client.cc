@@ -109,7 +109,8 @@ class SocketLinks : public ClientLinks {
 
   Result<std::unique_ptr<core::DealerSocket>> NewSocket(const std::string& endpoint) {
     return core::DealerSocket::Connect(context_, endpoint, kResponseBytesMax,
-                                       core::WhenDown::kQueue, NewIdentity(), nullptr, {core::ExpectedPeer::Kind::kGateway});
+                                       core::WhenDown::kQueue, NewIdentity(), nullptr,
+                                       {core::ExpectedPeer::Kind::kGateway});
   }
   // `socket`, if given, is connected to the region's endpoint.
   Status Add(const GatewayAddress& region, std::unique_ptr<core::DealerSocket> socket) {
@@ -228,7 +229,8 @@ Result<ClientImpl::Connected> SayHello(const ClientOptions& options,
     }
     if (SteadyNow() >= next_hello) {
       for (const auto& socket : sockets) {
-        socket->Send({core::SharedBytes(EncodeRequest(number++, HelloRequest{}, {}, {}, options.token))});
+        socket->Send(
+            {core::SharedBytes(EncodeRequest(number++, HelloRequest{}, {}, {}, options.token))});
       }
       next_hello = SteadyNow() + kHelloAgainAfter;
     }

@@ -227,7 +227,8 @@ template <class Answer>
 void ClientImpl::Start(const Route& route, RequestBody body, core::Instant deadline,
                        std::function<void(const Result<Answer>&)> then) {
   const CallId call = calls_.Start(Now(), route, std::move(body), deadline, &output_);
-  callbacks_.emplace(call, [this, token = calls_.token(), then = std::move(then)](const Result<ResponseBody>& answer) {
+  callbacks_.emplace(call, [this, token = calls_.token(),
+                            then = std::move(then)](const Result<ResponseBody>& answer) {
     WithToken(token, [&] { then(Expected<Answer>(answer)); });
   });
 }

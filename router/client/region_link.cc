@@ -178,7 +178,8 @@ RegionLink::Change RegionLink::Turn() {
   for (const size_t node : choice_.Turn(now)) {
     if (nodes_[node].socket == nullptr && !Open(node).ok()) continue;
     const std::string token = options_.token ? options_.token() : "";
-    nodes_[node].socket->Send({SharedBytes(EncodeRequest(kPingNumber, HelloRequest{}, {}, {}, token))});
+    nodes_[node].socket->Send(
+        {SharedBytes(EncodeRequest(kPingNumber, HelloRequest{}, {}, {}, token))});
   }
   return std::exchange(change_, {});
 }

@@ -17,7 +17,8 @@ core::Status CheckProcessSecurity(const core::ClusterConfig& config) {
 }
 
 void VouchIfProven(const core::Security& security, const core::SnapshotKey& sealing_key,
-                   const core::PeerId& peer, const core::Frames& message, core::ZmtpRouter* socket) {
+                   const core::PeerId& peer, const core::Frames& message,
+                   core::ZmtpRouter* socket) {
   if (!socket->IsStranger(peer)) return;
   const ClientPeer client = ClientPeerOf(peer).value_or(ClientPeer());
   const bool has_secret =

@@ -16,11 +16,12 @@ namespace homeport::router {
 inline core::Result<std::unique_ptr<core::ZmtpRouter>> ListenForClients(
     const std::string& endpoint, uint64_t message_bytes_max = kRequestBytesMax) {
   const bool checks_tokens = core::ProcessSecurity().tokens != nullptr;
-  return core::ZmtpRouter::Listen({.endpoint = endpoint,
-                                   .message_bytes_max = message_bytes_max,
-                                   .identity_bytes_max = kPeerBytesMax,
-                                   .serves_req = true,
-      .proof = checks_tokens ? core::PeerProof::kByOwner : core::PeerProof::kNone});
+  return core::ZmtpRouter::Listen(
+      {.endpoint = endpoint,
+       .message_bytes_max = message_bytes_max,
+       .identity_bytes_max = kPeerBytesMax,
+       .serves_req = true,
+       .proof = checks_tokens ? core::PeerProof::kByOwner : core::PeerProof::kNone});
 }
 
 // Returns kBadRequest if the configuration asks for TLS or tokens that the process has not set up.

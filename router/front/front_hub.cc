@@ -158,7 +158,8 @@ Status FrontHub::Connect(Incarnation region) {
   return {};
 }
 
-uint64_t FrontHub::Ask(const RequestBody& request, WhenMoved when_moved, Answered answered, std::string_view token) {
+uint64_t FrontHub::Ask(const RequestBody& request, WhenMoved when_moved, Answered answered,
+                       std::string_view token) {
   const uint64_t number = forwarder_.Ask(SteadyNow(), request, when_moved, &output_, token);
   answered_.emplace(number, std::move(answered));
   asio::post(io, [this] { CarryOut(); });

@@ -68,7 +68,8 @@ class FrontHub {
   // To the own region, before all else; others are connected to when they are needed.
   core::Status Connect();
   // `answered` is called later, once, unless it is cancelled.
-  uint64_t Ask(const RequestBody& request, WhenMoved when_moved, Answered answered, std::string_view token = {});
+  uint64_t Ask(const RequestBody& request, WhenMoved when_moved, Answered answered,
+               std::string_view token = {});
   void Cancel(uint64_t number);
   // `answered` is called once.
   void Make(NewAccount account, Answered answered);

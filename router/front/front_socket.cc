@@ -54,8 +54,8 @@ void FrontSocket::Take(std::string_view bytes) {
     secure.plain.append(plain);
     return true;
   };
-  secure.is_over =
-      !secure.tls->Receive(bytes, keep, &secure.unsent) || secure.unsent.size() > kUnsentTlsBytesMax;
+  secure.is_over = !secure.tls->Receive(bytes, keep, &secure.unsent) ||
+                   secure.unsent.size() > kUnsentTlsBytesMax;
   if (secure.tls->is_open() || !secure.is_over) return;
   SendUnsentNow();  // An alert says why.
   security_->Refuse(secure.tls->refusal(), caller(), what, secure.tls->failure());

@@ -90,9 +90,8 @@ class FrontSocket {
   // associated executor does not matter.
   template <class Handler>
   static Done Erased(Handler handler) {
-    return [shared = std::make_shared<Handler>(std::move(handler))](error_code failed, size_t size) {
-      std::move (*shared)(failed, size);
-    };
+    return [shared = std::make_shared<Handler>(std::move(handler))](
+               error_code failed, size_t size) { std::move (*shared)(failed, size); };
   }
 
   bool is_encrypted() const { return secure_ != nullptr && secure_->tls != nullptr; }

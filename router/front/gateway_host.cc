@@ -132,8 +132,8 @@ class GatewayHostImpl final : public GatewayHost {
         request.status.ok() ? security_.tokens->Verify(request.token).status() : request.status;
     if (why.ok()) return false;
     if (const auto refusal = core::RefusalOf(why)) {
-      security_.Refuse(*refusal, *clients_->caller(), DescribeRequest(request.body, options_.config),
-                       why.ToString());
+      security_.Refuse(*refusal, *clients_->caller(),
+                       DescribeRequest(request.body, options_.config), why.ToString());
     }
     output_.replies.push_back({peer, EncodeResponse(request.number.value_or(0), why)});
     return true;

@@ -162,7 +162,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     if (hub_->unfinished_bytes + size > kUnfinishedBytesMax * (size > kSmallBodyBytes ? 1 : 2)) {
       hub_->security.Refuse(core::Refusal::kLimit, stream_.caller(), "send an HTTP request",
                             "too many requests are unfinished");
-      return RefuseAndClose(429, Status::Overloaded(1000, "too many requests are being received here; try again"));
+      return RefuseAndClose(
+          429, Status::Overloaded(1000, "too many requests are being received here; try again"));
     }
     hub_->unfinished_bytes += unfinished_bytes_ = size;
     if (head.version() < 11 || !beast::iequals(head[http::field::expect], "100-continue")) {
@@ -273,7 +274,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     }
     const auto& asked = std::get<RequestBody>(read);
     const bool goes_itself = beast::iequals(request[kForwardField], "no");
-    number_ = hub_->Ask(asked, goes_itself ? WhenMoved::kTell : WhenMoved::kForward, answered, TokenOf(request));
+    number_ = hub_->Ask(asked, goes_itself ? WhenMoved::kTell : WhenMoved::kForward, answered,
+                        TokenOf(request));
     if (WaitOf(asked) > core::Duration(0)) Watch();
   }
 
@@ -281,9 +283,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // is of his next request, which waits in the buffer.
   void Watch() {
     Tcp().socket().async_wait(tcp::socket::wait_read,
-                                [self = shared_from_this(), number = number_](error_code failed) {
-                                  if (!failed && self->number_ == number) self->ReadAhead();
-                                });
+                              [self = shared_from_this(), number = number_](error_code failed) {
+                                if (!failed && self->number_ == number) self->ReadAhead();
+                              });
   }
   void ReadAhead() {
     error_code failed;
@@ -341,7 +343,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     }
     if (http_status == 401) {
       const bool has_token = core::RefusalOf(why) != core::Refusal::kNoToken;
-      reply.set(http::field::www_authenticate, has_token ? R"(Bearer error="invalid_token")" : "Bearer");
+      reply.set(http::field::www_authenticate,
+                has_token ? R"(Bearer error="invalid_token")" : "Bearer");
     }
     if (http_status == 426) {
       reply.set(http::field::upgrade, "websocket");
@@ -382,9 +385,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Linger(size_t taken) {
     if (taken > kLingerBytesMax) return;
     Tcp().async_read_some(buffer_.prepare(kHeadBytesMax),
-                            [self = shared_from_this(), taken](error_code failed, size_t size) {
-                              if (!failed) self->Linger(taken + size);
-                            });
+                          [self = shared_from_this(), taken](error_code failed, size_t size) {
+                            if (!failed) self->Linger(taken + size);
+                          });
   }
   beast::tcp_stream& Tcp() { return stream_.next_layer(); }
   static std::string_view View(beast::string_view text) { return {text.data(), text.size()}; }
@@ -464,7 +467,8 @@ class HttpFrontThread final : public HttpFront {
       if (failed == asio::error::operation_aborted) return;
       if (failed) return AcceptLater();
       const uint64_t address = AddressOf(socket);
-      if (!ConnectionPlace::IsLeft(hub_, address) || core::IsReservedDescriptor(socket.native_handle())) {
+      if (!ConnectionPlace::IsLeft(hub_, address) ||
+          core::IsReservedDescriptor(socket.native_handle())) {
         hub_.meters.refused.Increment();
       } else {
         socket.set_option(tcp::no_delay(true), failed);  // news must not wait behind an answer

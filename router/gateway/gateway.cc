@@ -36,7 +36,8 @@ FollowerOptions FollowerOptionsOf(const GatewayOptions& options, Incarnation sel
 GatewayOutput::Reply::Kind KindOf(const ResponseBody& body) {
   using Kind = GatewayOutput::Reply::Kind;
   if (const auto* status = std::get_if<Status>(&body)) {
-    if (core::IsNotNow(status->code()) || status->code() == core::Code::kUnauthenticated) return Kind::kNotNow;
+    if (core::IsNotNow(status->code()) || status->code() == core::Code::kUnauthenticated)
+      return Kind::kNotNow;
     return status->code() == core::Code::kMoved ? Kind::kOfOneShard : Kind::kOfAllShards;
   }
   // A name and its account can be in different shards.

@@ -184,7 +184,7 @@ struct Gateway::Impl {
   std::optional<replicator::Ticket> ids_asked;                   // a block of them
   std::map<replicator::Ticket, Origin> digests;
   std::map<replicator::Ticket, Origin> relay_reads;
-  std::map<uint64_t, Origin> orders;  // by ticket
+  std::map<uint64_t, Origin> orders;           // by ticket
   std::map<Origin, core::AuditRecord> audits;  // Of requests that have no outcome yet.
   uint64_t next_ticket = 1;
   GatewayStats stats;

@@ -26,8 +26,8 @@ void Gateway::Impl::AnswerOrHold(const Origin& origin, const Request& request, u
                  Status::Overloaded(1000, "too many clients wait for news here; try again"));
   }
   constexpr bool kForNews = std::is_same_v<Request, AwaitNewsRequest>;
-  Duration wait = std::min<Duration>(
-      std::chrono::milliseconds(wait_ms), kForNews ? options.news_poll_max : options.long_poll_max);
+  Duration wait = std::min<Duration>(std::chrono::milliseconds(wait_ms),
+                                     kForNews ? options.news_poll_max : options.long_poll_max);
   if (lease) wait = std::min(wait, authorizer.TimeLeft(*lease) + std::chrono::milliseconds(1));
   const uint64_t id = polls.Add({origin.peer, origin.number, now + wait, request, {}, lease});
   // A revocation wakes the polls of its user.
@@ -156,8 +156,9 @@ void Gateway::Impl::ServePolls() {
     const Origin origin{poll->peer, poll->number};
     const Status ended = CheckLease(origin, poll->lease);
     const std::optional<ResponseBody> answer =
-        ended.ok() ? std::visit([&](const auto& request) { return Try(request, last); }, poll->request)
-                   : ended;
+        ended.ok()
+            ? std::visit([&](const auto& request) { return Try(request, last); }, poll->request)
+            : ended;
     if (!answer) {
       polls.Rest(id);
       if (awaits_group != Uin()) polls.AlsoFor(id, awaits_group);

@@ -33,7 +33,8 @@ Dispatcher::Dispatcher(const DispatcherOptions& options, const core::ClusterConf
       why_no_primary_(std::move(why)),
       shards_(config->shards) {}
 
-void Dispatcher::Receive(Instant now, ClientPeer peer, SharedBytes bytes, DispatcherOutput* out, core::CallerPtr caller) {
+void Dispatcher::Receive(Instant now, ClientPeer peer, SharedBytes bytes, DispatcherOutput* out,
+                         core::CallerPtr caller) {
   const DecodedRequest decoded = DecodeRequest(bytes.view());
   const bool is_sound = decoded.status.ok() && bytes.size() <= kRequestBytesMax;
   const RequestRoute route = is_sound ? RouteOf(decoded.body, *config_) : RequestRoute();
@@ -47,8 +48,8 @@ void Dispatcher::Receive(Instant now, ClientPeer peer, SharedBytes bytes, Dispat
     return Forget(key);
   }
   if (route.kind != RequestRoute::Kind::kPrimary) {
-    out->local.push_back(
-        {peer, std::move(bytes), route.kind == RequestRoute::Kind::kHereWhenFresh, std::move(caller)});
+    out->local.push_back({peer, std::move(bytes), route.kind == RequestRoute::Kind::kHereWhenFresh,
+                          std::move(caller)});
     return;
   }
   const Shard& shard = shards_[route.shard.value()];
@@ -65,8 +66,8 @@ void Dispatcher::Receive(Instant now, ClientPeer peer, SharedBytes bytes, Dispat
       std::min<core::Duration>(std::chrono::milliseconds(route.wait_ms), kHoldMax);
   Request& request = is_repeated ? known->second : requests_[key];
   request_bytes_ += bytes.size() - request.bytes.size();
-  request = {is_repeated ? request.arrival : ++arrivals_, route.shard, route.is_perishable,
-             now + hold + options_.forget_after, std::move(bytes), std::move(caller)};
+  request = {is_repeated ? request.arrival : ++arrivals_, route.shard,      route.is_perishable,
+             now + hold + options_.forget_after,          std::move(bytes), std::move(caller)};
   Send(key, request, out);
 }
 

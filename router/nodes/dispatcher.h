@@ -69,7 +69,7 @@ class Dispatcher {
   Dispatcher(const DispatcherOptions& options, const core::ClusterConfig* config, WhyNoPrimary why);
 
   void Receive(core::Instant now, ClientPeer peer, core::SharedBytes bytes, DispatcherOutput* out,
- core::CallerPtr caller = {});
+               core::CallerPtr caller = {});
   void OnResponse(NodeMessage response, DispatcherOutput* out);
   // Call this for every shard in every turn.
   void SetPrimary(core::Instant now, core::ShardId shard, const PrimaryLink& primary,

@@ -344,10 +344,11 @@ Status ReadRequestBody(wire::Request::Reader from, RequestBody* to) {
       return {};
     }
     case wire::Request::JOURNAL:
-      *to = JournalRequest{{core::Incarnation(from.getJournal().getJournalWriter()),
-                            from.getJournal().getJournalId()},
-                           String(from.getJournal().getAction()),
-                           from.getJournal().getActionNeedsAdmin() ? core::Role::kAdmin : core::Role::kOperator};
+      *to = JournalRequest{
+          {core::Incarnation(from.getJournal().getJournalWriter()),
+           from.getJournal().getJournalId()},
+          String(from.getJournal().getAction()),
+          from.getJournal().getActionNeedsAdmin() ? core::Role::kAdmin : core::Role::kOperator};
       return {};
     case wire::Request::CONFLICTS:
       *to = ConflictsRequest{{ShardId(from.getConflicts().getConflictShard()),
