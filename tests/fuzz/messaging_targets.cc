@@ -229,7 +229,7 @@ std::vector<std::string> RowSeeds() {
       EncodeRecordTable({1, 2, 3}),
       EncodeExecuted({{ClientMessageId(1), DeviceNumber(2), true}}),
       EncodeConflict({1, 2, false, "old", {{0, 1}, Version(2)}}),
-      EncodeTaken({1, {{0, 1}, Version(2)}, {{0, 2}, Version(1)}}),
+      EncodeTaken({{1, {{0, 1}, Version(2)}, {{0, 2}, Version(1)}}}),
       EncodeListedConflict({Uin(5), "row", {}, Row{{{0, 2}, Version(1)}, false, "now"}})};
   std::vector<std::string> seeds;
   for (size_t i = 0; i < rows.size(); ++i) seeds.push_back(static_cast<char>(i) + rows[i]);
