@@ -593,6 +593,15 @@ void Region::Step(Instant now, RegionEvent event, std::vector<RegionEffect>* eff
     }
     return;
   }
+  Take(now, event, effects);
+}
+
+void Region::Step(Instant now, MemberEvent event, std::vector<RegionEffect>* effects) {
+  if (!impl_->stopped) Take(now, event, effects);
+}
+
+template <class Event>
+void Region::Take(Instant now, Event& event, std::vector<RegionEffect>* effects) {
   impl_->last_step = now;
   const size_t effects_before = effects->size();
   Outbox out(effects, &impl_->stats, &impl_->relay_tokens);

@@ -134,7 +134,7 @@ struct EndOfTurn {
 // NextDeadline has come. It may lie in the past when a turn left work over: then tick and end the
 // turn at once.
 struct RegionTick {};
-// Only a Node sends the events from here on (RegionOptions::is_member).
+// Only a Node sends the events from here on (RegionOptions::is_member). They are MemberEvents.
 //
 // The shard opens its stream with this grant. If it is the primary already, this is a Regrant.
 struct Promote {
@@ -175,8 +175,9 @@ struct KeptElsewhere {
 using RegionEvent =
     std::variant<QueueAnswer, quorum_queue::ReadNotSent, quorum_queue::ReleaseNews, Execute,
                  Regrant, UseIds, ReplicasChanged, RelayPersisted, RelayLoaded, StoreFlushed,
-                 TakeoverStateKnown, RelayFetched, EndOfTurn, RegionTick, Promote, MayServe, Demote,
-                 ReadOwnStreamsAt, Relayed, TrimOwnStream, KeptElsewhere>;
+                 TakeoverStateKnown, RelayFetched, EndOfTurn, RegionTick>;
+using MemberEvent = std::variant<Promote, MayServe, Demote, ReadOwnStreamsAt, Relayed,
+                                 TrimOwnStream, KeptElsewhere>;
 
 // ---- effects
 
@@ -311,6 +312,7 @@ class Region {
   ~Region();
 
   void Step(Instant now, RegionEvent event, std::vector<RegionEffect>* effects);
+  void Step(Instant now, MemberEvent event, std::vector<RegionEffect>* effects);
   std::optional<Instant> NextDeadline() const;
 
   bool ready() const;  // all shards
@@ -328,6 +330,9 @@ class Region {
   bool lacks_relay() const;
 
  private:
+  template <class Event>
+  void Take(Instant now, Event& event, std::vector<RegionEffect>* effects);
+
   struct Impl;
   std::unique_ptr<Impl> impl_;
 };

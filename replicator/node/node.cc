@@ -90,11 +90,22 @@ Node::Impl::Impl(NodeOptions o, core::Store* store, RegionRecord r)
   }
 }
 
-// Passes the Region's effects on, except those that concern trimming.
 void Node::Impl::StepRegion(RegionEvent event) {
+  const size_t first = output->effects.size();
+  region.Step(now, std::move(event), &output->effects);
+  TakeRegionEffects(first);
+}
+
+void Node::Impl::StepRegion(MemberEvent event) {
+  const size_t first = output->effects.size();
+  region.Step(now, std::move(event), &output->effects);
+  TakeRegionEffects(first);
+}
+
+// Passes the Region's effects on, except those that concern trimming.
+void Node::Impl::TakeRegionEffects(size_t first) {
   std::vector<RegionEffect>& effects = output->effects;
-  size_t kept = effects.size();
-  region.Step(now, std::move(event), &effects);
+  size_t kept = first;
   for (size_t at = kept; at < effects.size(); ++at) {
     if (const auto* release = std::get_if<ReleaseRelay>(&effects[at])) {
       if (release->stream.incarnation() == options.region.self) {

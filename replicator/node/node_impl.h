@@ -58,6 +58,8 @@ struct Node::Impl {
   void On(LoadMeasured& event) { own.busy_permille = event.busy_permille; }
 
   void StepRegion(RegionEvent event);
+  void StepRegion(MemberEvent event);
+  void TakeRegionEffects(size_t first);
   void ReadAt(uint8_t slot);
   void FeedRegion();
   void LookAtRole(ShardId shard);

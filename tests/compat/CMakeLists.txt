@@ -1,5 +1,7 @@
 # The two promises to users of release 9b9a805: see README.md.
 homeport_program(compat-client-program 9b9a805/client_program.cc LINK homeport_client)
+homeport_test(released_variants_test variants_test.cc NO_THREADS
+  USES coordination/protocol quorum_queue/keeper replicator LINK homeport_released_headers)
 
 homeport_script_test(compat.checkers checkers_test.py SECONDS 1)
 homeport_script_test(compat.client_program client_program_test.py SECONDS 5 BUSY)
