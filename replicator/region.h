@@ -134,7 +134,7 @@ struct EndOfTurn {
 // NextDeadline has come. It may lie in the past when a turn left work over: then tick and end the
 // turn at once.
 struct RegionTick {};
-// Only a Node sends the events from here on (RegionOptions::is_member).
+// Only a Node sends the events from here on (RegionOptions::is_member). They are MemberEvents.
 //
 // The shard opens its stream with this grant. If it is the primary already, this is a Regrant.
 struct Promote {
