@@ -17,7 +17,9 @@ std::string OrEnvironment(const std::string& given, const char* variable) {
 }
 
 Result<std::string> TokenOf(const Globals& globals) {
-  if (globals.token_file.empty()) return OrEnvironment("", "HOMEPORT_TOKEN");
+  // A stale token in the environment must not replace a certificate that was asked for.
+  if (globals.token_file.empty())
+    return globals.cert.empty() ? OrEnvironment("", "HOMEPORT_TOKEN") : "";
   ASSIGN_OR_RETURN(const std::string text,
                    core::ReadTextFile(globals.token_file, 4 * core::kTokenTextMax));
   const std::vector<core::TextLine> lines = core::LinesOf(text);

@@ -12,7 +12,7 @@ namespace homeport::core {
 
 // How a token's `sub` names an account.
 enum class SubjectForm : uint8_t {
-  kAny,  // It is a uin if it looks like one, and otherwise a name.
+  kAny,  // A uin if it looks like one, and otherwise a name. People must not choose their own.
   kName,
   kUin,
 };

@@ -89,7 +89,7 @@ Result<AuthConfig> ReadAuth(const toml::table& table, const std::string& file) {
   }
   config.jwks_url = reader.OptionalText(
       "jwks_url", "an https:// URL, or an http:// URL of this machine", IsJwksUrl);
-  const std::string subject = reader.OptionalText(
+  const std::string subject = reader.Text(
       "subject", R"("any", "name" or "uin")",
       [](std::string_view text) { return std::ranges::count(kSubjectForms, text) > 0; });
   if (!subject.empty()) {
@@ -141,10 +141,7 @@ std::string FormatAuth(const AuthConfig& config) {
   std::string text = "\n[auth]\n" + KeyIfSet("issuer", config.issuer) +
                      KeyIfSet("audience", config.audience) + KeyIfSet("jwks_url", config.jwks_url);
   for (const auto& [key, member] : kAuthFiles) text += KeyIfSet(key, config.*member);
-  if (config.subject != SubjectForm::kAny) {
-    text +=
-        fmt::format("subject = \"{}\"\n", kSubjectForms.at(static_cast<size_t>(config.subject)));
-  }
+  text += fmt::format("subject = \"{}\"\n", kSubjectForms.at(static_cast<size_t>(config.subject)));
   if (config.operator_tokens) text += "operator_tokens = true\n";
   if (config.user_rate != AuthConfig().user_rate) {
     text += fmt::format("user_rate = {}\n", config.user_rate);

@@ -239,8 +239,12 @@ void ZmtpRouter::Impl::Accept() {
 bool ZmtpRouter::Impl::MakeRoomForStranger() {
   if (!strangers.full()) return true;
   const auto oldest = strangers.OldestOver(StrangerList::kEvictedAfter, SteadyNow());
-  if (oldest) Refuse(*oldest, Refusal::kLimit, "too many connections are not authenticated");
-  return oldest.has_value();
+  // A peer with unread input is only waiting for its turn.
+  char byte = 0;
+  if (!oldest || ::recv(connections.at(*oldest).fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0)
+    return false;
+  Refuse(*oldest, Refusal::kLimit, "too many connections are not authenticated");
+  return true;
 }
 
 void ZmtpRouter::Impl::StepHandshakes() {
@@ -251,6 +255,7 @@ void ZmtpRouter::Impl::StepHandshakes() {
 
 // Begins ZMTP, in clear text or after the TLS handshake.
 void ZmtpRouter::Impl::Open(uint64_t number, Connection& connection) {
+  if (connection.tls != nullptr) connection.caller->identity = connection.tls->peer();
   if (std::exchange(connection.is_opening, false)) {
     Watch(EPOLL_CTL_DEL, connection.fd, number, 0, true);
     connection.waits_for_room = false;
@@ -258,7 +263,6 @@ void ZmtpRouter::Impl::Open(uint64_t number, Connection& connection) {
     connection.is_deaf = !Watch(EPOLL_CTL_ADD, connection.fd, number, EPOLLIN);
     if (connection.is_deaf) return;
   }
-  if (connection.tls != nullptr) connection.caller->identity = connection.tls->peer();
   connection.queue.Add(ZmtpSession::Greeting());
   queued_bytes += ZmtpSession::Greeting().size();
   FlushLater(number, connection);
@@ -381,6 +385,10 @@ bool ZmtpRouter::Impl::Identify(uint64_t number, Connection& connection) {
   PeerId id = connection.session.identity();
   if (id.starts_with('\0')) return false;  // so begin those that are given
   if (id.size() > options.identity_bytes_max) id.clear();
+  if (options.proof == PeerProof::kByOwner && !(connection.caller && connection.caller->identity) &&
+      !(options.proves_identity && options.proves_identity(id))) {
+    id.clear();
+  }
   // A peer must not receive the responses that are meant for another holder of a certificate.
   const auto holder = numbers.find(id);
   if (holder != numbers.end() && connection.caller != nullptr) {

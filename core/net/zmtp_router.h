@@ -16,6 +16,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -53,6 +54,9 @@ struct ZmtpRouterOptions {
   bool serves_req = false;
   Security security = ProcessSecurity();
   PeerProof proof = PeerProof::kCertificate;
+  // With kByOwner, a peer without a certificate keeps the identity that it chose only if this
+  // returns true. Otherwise it could collect the responses that are meant for another client.
+  std::function<bool(const PeerId&)> proves_identity = nullptr;
   size_t strangers_max = StrangerList::kDefaultMax;
   uint64_t stranger_bytes_max = 1 << 20;
 };

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/io/files.h"
 #include "core/io/log.h"
 #include "core/tls/tls_material.h"
 
@@ -38,6 +39,22 @@ Result<std::shared_ptr<const TlsMaterial>> LoadMaterial(
   return loaded;
 }
 
+// A bad certificate must not keep a new deny list from taking effect.
+std::shared_ptr<const TlsMaterial> WithNewDenyList(
+    const TlsOptions& options, const std::shared_ptr<const TlsMaterial>& present) {
+  constexpr uint64_t kDenyListBytesMax = 4 << 20;
+  const Result<std::string> text = ReadTextFile(options.files.denied, kDenyListBytesMax);
+  if (!text.ok() || *text == present->texts.denied) return present;
+  Result<DenyList> denied = DenyList::Parse(*text, options.files.denied);
+  if (!denied.ok()) return present;
+  SSL_CTX_up_ref(present->context.get());
+  auto material = std::make_shared<TlsMaterial>(TlsMaterial{
+      present->texts, decltype(present->context)(present->context.get()), std::move(denied).value(),
+      present->cluster, present->identity, present->figures});
+  material->texts.denied = *text;
+  return material;
+}
+
 }  // namespace
 
 Result<std::shared_ptr<Tls>> Tls::Open(TlsOptions options) {
@@ -67,13 +84,14 @@ void Tls::Reload() {
   const std::lock_guard reloading(reloading_);
   const std::shared_ptr<const TlsMaterial> present = material();
   const auto loaded = LoadMaterial(options_, present);
-  const bool is_new = loaded.ok() && *loaded != present;
+  const auto used = loaded.ok() ? *loaded : WithNewDenyList(options_, present);
+  const bool is_new = used != present;
   bool is_new_failure = false;
   {
     const std::lock_guard lock(mutex_);
     const std::string& failure = loaded.status().message();
     is_new_failure = std::exchange(reload_failure_, failure) != failure && !loaded.ok();
-    if (is_new) material_ = *loaded;
+    if (is_new) material_ = used;
   }
   if (is_new_failure) LogWarn("tls_not_reloaded", {{"why", loaded.status().message()}});
   if (!is_new) return;

@@ -213,7 +213,8 @@ void NodeHost::Step(Instant now, replicator::RegionEvent event) {
 }
 
 core::CallerPtr NodeHost::OwnCaller() const {
-  if (!security_.requires_tls()) return nullptr;  // The seal of own_peer_ is enough.
+  if (security_.tls == nullptr || !security_.tls->connects_with_tls())
+    return nullptr;  // The seal of own_peer_ is enough.
   return std::make_shared<const core::Caller>(core::Caller{"local", security_.tls->identity()});
 }
 

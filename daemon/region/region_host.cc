@@ -150,7 +150,8 @@ HostLoop::HostLoop(core::Context& context, HostParts parts)
 
 Status HostLoop::Listen(core::Context& context, uint64_t message_bytes_max) {
   RETURN_IF_ERROR(CheckProcessSecurity(config_));
-  ASSIGN_OR_RETURN(clients_, ListenForClients(self_.ListenGateway(), message_bytes_max));
+  const auto is_proven = std::bind_front(IsProvenBySecret, security_, front_key_);
+  ASSIGN_OR_RETURN(clients_, ListenForClients(self_.ListenGateway(), message_bytes_max, is_proven));
   RETURN_IF_ERROR(queues_.Connect(context, directory_.keeper_grant.groups));
   RETURN_IF_ERROR(StartFront(context));
   WaitForAll();

@@ -10,10 +10,13 @@ namespace {
 
 using core::Role;
 
-// Opening a stream fences its writer and completes the entries that it left. It adds none.
+// Opening a stream fences its writer and completes the entries that it left. A peer that may do
+// this can also rewrite the end of the stream.
 bool IsPartOfFencing(const ReplicaRequest& request) {
+  const auto* fill = std::get_if<Fill>(&request);
   const auto* append = std::get_if<Append>(&request);
-  return std::holds_alternative<Fence>(request) || std::holds_alternative<Fill>(request) ||
+  return std::holds_alternative<Fence>(request) ||
+         (fill != nullptr && fill->run.epoch < fill->epoch) ||
          (append != nullptr && append->run.empty());
 }
 
@@ -26,7 +29,7 @@ bool IsAllowed(const ReplicaAccess& access, const core::PeerIdentity& peer,
       return is_own || reads || IsInquiry(request) ||
              (access.others_may_fence && IsPartOfFencing(request));
     case Role::kWriter:
-      return is_own;
+      return is_own && access.is_standalone;
     case Role::kReader:
       return is_own && (reads || IsInquiry(request));
     case Role::kViewer:

@@ -14,6 +14,7 @@ struct ReplicaAccess {
   std::string region;  // The replica's own, as certificates name it.
   // With automatic failover, another region must be able to fence this one's writers.
   bool others_may_fence = false;
+  bool is_standalone = false;  // No region uses it, so programs with the role `writer` may.
 };
 
 // Returns kRefused if the peer may not send the request.

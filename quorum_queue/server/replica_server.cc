@@ -288,7 +288,8 @@ bool ReplicaServerOnDisk::IsAllowed(const ReplicaRequest& request) const {
   const core::CallerPtr& caller = socket_->caller();
   if (caller == nullptr || !caller->identity) return true;
   const Status allowed =
-      CheckAccess({identity_.region, options_.others_may_fence}, *caller->identity, request);
+      CheckAccess({identity_.region, options_.others_may_fence, !options_.replica.needs_admission},
+                  *caller->identity, request);
   if (!allowed.ok()) {
     options_.security.Refuse(core::Refusal::kForbidden, *caller, DescribeRequest(request),
                              allowed.ToString());

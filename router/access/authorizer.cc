@@ -172,6 +172,12 @@ Status Authorizer::CheckToken(core::Instant now, const core::Claims& claims, con
         core::FindName(store_, config_.shards, resolve->kind, resolve->name).value_or(Uin());
   }
   ASSIGN_OR_RETURN(lease.user, UserOf(claims, named.account));
+  if (const auto account = lease.user != Uin() && UinInText(claims.subject) == lease.user
+                               ? core::FindAccount(store_, config_.shards, lease.user)
+                               : std::nullopt;
+      account && account->kind != AccountKind::kUser) {
+    return core::Unauthenticated(core::Refusal::kBadToken, "the token's \"sub\" is not a user");
+  }
   const core::DeviceNumber none;
   lease.device = claims.device != none ? claims.device : rule.device;
   RETURN_IF_ERROR(Recheck(lease));

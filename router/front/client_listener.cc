@@ -16,14 +16,18 @@ core::Status CheckProcessSecurity(const core::ClusterConfig& config) {
       "{} turns on TLS or [auth], but the program has not called SetProcessSecurity", config.file));
 }
 
+bool IsProvenBySecret(const core::Security& security, const core::SnapshotKey& sealing_key,
+                      const core::PeerId& peer) {
+  const ClientPeer client = ClientPeerOf(peer).value_or(ClientPeer());
+  return !security.requires_tls() &&
+         (IsFront(sealing_key, client) || IsSealed(sealing_key, SealedRole::kOperator, client));
+}
+
 void VouchIfProven(const core::Security& security, const core::SnapshotKey& sealing_key,
                    const core::PeerId& peer, const core::Frames& message,
                    core::ZmtpRouter* socket) {
   if (!socket->IsStranger(peer)) return;
-  const ClientPeer client = ClientPeerOf(peer).value_or(ClientPeer());
-  const bool has_secret =
-      IsFront(sealing_key, client) || IsSealed(sealing_key, SealedRole::kOperator, client);
-  if ((has_secret && !security.requires_tls()) ||
+  if (IsProvenBySecret(security, sealing_key, peer) ||
       (security.tokens != nullptr &&
        security.tokens->Verify(DecodeRequest(message.front().view()).token).ok())) {
     socket->Vouch(peer);

@@ -24,7 +24,11 @@ constexpr size_t kUnsentTlsBytesMax = 64 << 10;
 FrontSocket::FrontSocket(asio::ip::tcp::socket socket, const core::Security* security)
     : tcp_(std::move(socket)),
       security_(security),
-      secure_(security->tls != nullptr ? std::make_unique<Secure>() : nullptr) {}
+      secure_(security->tls != nullptr ? std::make_shared<Secure>() : nullptr) {}
+
+FrontSocket::~FrontSocket() {
+  if (secure_ != nullptr) secure_->is_gone = true;
+}
 
 core::Caller FrontSocket::caller() const {
   error_code failed;
@@ -120,11 +124,21 @@ void FrontSocket::WriteSecure(std::string_view plain, Done done) {
                       [done = std::move(done)] { done(asio::error::connection_aborted, 0); });
   }
   secure.sending = std::exchange(secure.unsent, {});
-  asio::async_write(tcp_, asio::buffer(secure.sending),
-                    [this, size = plain.size(), done = std::move(done)](error_code failed, size_t) {
-                      std::string().swap(secure_->sending);
-                      done(failed, failed ? 0 : size);
-                    });
+  WriteRest(0, plain.size(), std::move(done));
+}
+
+// Nothing keeps a WebSocket alive during an idle ping, so this write can outlive the socket.
+void FrontSocket::WriteRest(size_t sent, size_t plain_size, Done done) {
+  tcp_.async_write_some(asio::buffer(secure_->sending) + sent,
+                        [this, secure = secure_, sent, plain_size, done = std::move(done)](
+                            error_code failed, size_t size) mutable {
+                          if (secure->is_gone) return done(asio::error::operation_aborted, 0);
+                          if (!failed && sent + size < secure->sending.size()) {
+                            return WriteRest(sent + size, plain_size, std::move(done));
+                          }
+                          std::string().swap(secure->sending);
+                          done(failed, failed ? 0 : plain_size);
+                        });
 }
 
 size_t FrontSocket::ReadNow(asio::mutable_buffer into, error_code& failed) {

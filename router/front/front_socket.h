@@ -32,6 +32,9 @@ class FrontSocket {
   // `security` must outlive it.
   FrontSocket(boost::asio::ip::tcp::socket socket, const core::Security* security);
 
+  FrontSocket(FrontSocket&&) = default;
+  ~FrontSocket();
+
   executor_type get_executor() { return tcp_.get_executor(); }
   boost::beast::tcp_stream& next_layer() { return tcp_; }
   core::Caller caller() const;
@@ -77,6 +80,7 @@ class FrontSocket {
     bool was_read_full = false;
     bool is_over = false;
     bool is_clear_text = false;
+    bool is_gone = false;  // The socket has been destroyed.
   };
 
   template <class Buffers>
@@ -99,13 +103,14 @@ class FrontSocket {
   void ReadMore(boost::asio::mutable_buffer into, Done done);
   void Deliver(boost::asio::mutable_buffer into, Done done);
   void WriteSecure(std::string_view plain, Done done);
+  void WriteRest(size_t sent, size_t plain_size, Done done);
   void Take(std::string_view bytes);
   size_t TakePlain(boost::asio::mutable_buffer into);
   void SendUnsentNow();
 
   boost::beast::tcp_stream tcp_;
   const core::Security* security_;
-  std::unique_ptr<Secure> secure_;  // Null once the connection is known to be clear text.
+  std::shared_ptr<Secure> secure_;  // Null once the connection is known to be clear text.
 };
 
 // Beast calls this when a WebSocket has exchanged its close frames.
