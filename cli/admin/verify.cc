@@ -141,6 +141,12 @@ Look LookAt(const ClusterConfig& config, const std::vector<RegionReport>& report
   return look;
 }
 
+Status NotAtRest(const VerifyOptions& options, const std::string& waits_for) {
+  return Status::Unavailable(
+      fmt::format("not at rest within {} s: {}", options.timeout.count(),
+                  waits_for.empty() ? "entries are still written" : waits_for));
+}
+
 // Two looks in a row that find all at rest at the same positions: what one region sent after it was
 // asked and another had not received when it was asked shows in the second.
 Result<Positions> AwaitRest(router::Client& client, const ClusterConfig& config,
@@ -149,7 +155,7 @@ Result<Positions> AwaitRest(router::Client& client, const ClusterConfig& config,
   Positions before;
   bool rested_before = false;
   std::string waits_for;
-  while (true) {
+  for (bool is_first_look = true;; is_first_look = false) {
     const auto reports = AskAll(client, stores);
     Look look = reports.ok() ? LookAt(config, *reports) : Look{{}, reports.status().message()};
     const bool rests = look.waits_for.empty();
@@ -157,11 +163,8 @@ Result<Positions> AwaitRest(router::Client& client, const ClusterConfig& config,
     rested_before = rests;
     before = std::move(look.committed);
     if (!rests) waits_for = look.waits_for;
-    if (Clock::now() > deadline) {
-      return Status::Unavailable(
-          fmt::format("not at rest within {} s: {}", options.timeout.count(),
-                      waits_for.empty() ? "entries are still written" : waits_for));
-    }
+    // The digests may have used up the time. A cluster at rest still gets its second look.
+    if (Clock::now() > deadline && !(rests && is_first_look)) return NotAtRest(options, waits_for);
     if (options.on_wait && !rests) options.on_wait(look.waits_for);
     std::this_thread::sleep_for(kLookEvery);
   }
@@ -230,6 +233,7 @@ Result<VerifyReport> Verify(router::Client& client, const ClusterConfig& configu
     ASSIGN_OR_RETURN(const Positions after, AwaitRest(client, config, *stores, options, deadline));
     // What was written while the digests were taken makes them incomparable.
     if (compared.ok() && before == after) return report;
+    if (Clock::now() > deadline) return compared.ok() ? NotAtRest(options, "") : compared;
   }
 }
 

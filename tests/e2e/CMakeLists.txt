@@ -34,6 +34,7 @@ homeport_e2e_test(queue_alone queue_alone_test.py SECONDS 5)
 homeport_e2e_test(region_add region_add_test.py SECONDS 25 TIMEOUT 900)
 homeport_e2e_test(saved_files saved_files_test.py SECONDS 20)
 homeport_e2e_test(tutorial tutorial_test.py SECONDS 30)
+homeport_e2e_test(verify verify_test.py SECONDS 5)
 homeport_e2e_test(demo ${CMAKE_BINARY_DIR}/bin/homeport ALONE ARGS demo)
 
 homeport_e2e_test(authority false_success_test.py SLOW SECONDS 30 ARGS authority)
