@@ -4,6 +4,12 @@ macro(homeport_e2e_test name script)
   homeport_script_test(e2e.${name} ${script} BUSY ${ARGN})
 endmacro()
 
+# Under a sanitizer, a test that measures a rate or a load has no processor time to share.
+set(alone_if_sanitized "")
+if(HOMEPORT_SANITIZE)
+  set(alone_if_sanitized ALONE)
+endif()
+
 # The core tests, which run on every commit.
 homeport_script_test(e2e.alerts alerts_test.py)
 homeport_e2e_test(amnesiac amnesiac_test.py SECONDS 15 TIMEOUT 900)
@@ -11,7 +17,7 @@ homeport_e2e_test(api api_test.py SECONDS 25)
 homeport_e2e_test(bad_input bad_input_test.py SECONDS 10)
 homeport_e2e_test(browser browser_test.py SECONDS 15)
 homeport_e2e_test(chat chat_test.py SECONDS 20)
-homeport_e2e_test(cli cli_test.py SECONDS 20)
+homeport_e2e_test(cli cli_test.py ${alone_if_sanitized} SECONDS 20)
 if(NOT HOMEPORT_SANITIZE)  # A sanitizer must be loaded first, and so must libfaketime.
   homeport_e2e_test(clock clock_test.py SECONDS 20)
 endif()
@@ -27,7 +33,8 @@ homeport_e2e_test(migrate migrate_test.py SECONDS 20 TIMEOUT 900)
 homeport_e2e_test(names names_test.py SECONDS 15)
 homeport_e2e_test(network network_test.py SECONDS 20)
 homeport_e2e_test(nodes_zones nodes_test.py SECONDS 30 ARGS zones)
-homeport_e2e_test(nodes_commands nodes_test.py SECONDS 30 ARGS commands addresses foreign_directories)
+homeport_e2e_test(nodes_commands nodes_test.py ${alone_if_sanitized} SECONDS 30
+  ARGS commands addresses foreign_directories)
 homeport_e2e_test(outage_peers outage_test.py SECONDS 35
   ARGS no_quorum lost_lease dead_replica dead_coordinator restart)
 homeport_e2e_test(queue_alone queue_alone_test.py SECONDS 5)

@@ -54,6 +54,9 @@ class Terminal:
         self.directory = directory
         self.environment = {"PATH": f"{programs}{os.pathsep}{os.environ['PATH']}",
                             "HOME": directory}
+        # A sanitizer build needs its suppressions.
+        self.environment.update(
+            {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")})
 
     def run(self, script):
         """Returns stdout and stderr together. Raises AssertionError if a command fails."""
