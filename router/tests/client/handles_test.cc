@@ -299,7 +299,7 @@ TEST(ClientHandlesTest, WhoLosesAHandleHasMadeNoAccount) {
   int won = 0;
   for (int i = 0; i < 9; ++i) {
     const std::string name = "user" + std::to_string(i);
-    handle = "harbour-" + std::to_string(i);
+    cluster.Do([&](ThreeRegions&) { handle = "harbour-" + std::to_string(i); });
     steps = i;
     const auto made = client->Create(core::AccountKind::kUser, name, "hk", handle);
     steps = -1;
