@@ -33,8 +33,13 @@ homeport_e2e_test(migrate migrate_test.py SECONDS 20 TIMEOUT 900)
 homeport_e2e_test(names names_test.py SECONDS 15)
 homeport_e2e_test(network network_test.py SECONDS 20)
 homeport_e2e_test(nodes_zones nodes_test.py SECONDS 30 ARGS zones)
+set(node_stories commands addresses foreign_directories)
+if(HOMEPORT_SANITIZE STREQUAL thread)
+  # The nodes are then so busy that `zone check` and `zone drill` rightly refuse.
+  list(REMOVE_ITEM node_stories commands)
+endif()
 homeport_e2e_test(nodes_commands nodes_test.py ${alone_if_sanitized} SECONDS 30
-  ARGS commands addresses foreign_directories)
+  ARGS ${node_stories})
 homeport_e2e_test(outage_peers outage_test.py SECONDS 35
   ARGS no_quorum lost_lease dead_replica dead_coordinator restart)
 homeport_e2e_test(queue_alone queue_alone_test.py SECONDS 5)
