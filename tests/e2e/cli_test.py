@@ -274,7 +274,8 @@ def survives_a_restart(cluster):
 
 def bench_queue(cluster):
     """What it says is documented; how much it measures is not for a test."""
-    result = cluster.json("bench", "queue", "--size", 100, "--inflight", 16, "--seconds", 0.5)
+    # Under ThreadSanitizer, the first commit can take two seconds.
+    result = cluster.json("bench", "queue", "--size", 100, "--inflight", 16, "--seconds", 4)
     keys = ["entries_per_s", "mb_per_s", "p50_us", "p99_us", "p999_us", "cpu_s_per_million"]
     c.check(all(result[key] > 0 for key in keys), result)
 
