@@ -13,11 +13,18 @@ info:
     only if the home is unreachable or missing from this HTTP frontend's configuration, if the
     request has already been forwarded three times, if it arrived on the WebSocket, or if it has the
     header `Homeport-Forward: no`.
+
+    If the cluster has `[auth]`, every route except `hello` needs a bearer token. A missing, invalid,
+    expired or revoked token returns UNAUTHENTICATED (401). A valid token that does not allow the
+    request returns REFUSED (403). docs/security.md says who may call what. Without `[auth]`, no
+    route needs a token.
+security: [{}, {bearer: []}]
 paths:
   /v1/hello:
     get:
       operationId: hello
       summary: Returns the cluster and its regions
+      security: []
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Hello"}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -157,6 +164,17 @@ paths:
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: device, in: path, required: true, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /v1/users/{user}/revoke:
+    post:
+      operationId: revoke
+      summary: Revokes the tokens that have been issued so far to a user, or to one of its devices. Returns BAD_REQUEST if the cluster has no `[auth]`
+      parameters:
+        - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
+        - {$ref: "#/components/parameters/Once"}
+      requestBody: {required: false, content: {application/json: {schema: {$ref: "#/components/schemas/Revoke"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -381,10 +399,22 @@ paths:
     get:
       operationId: stream
       summary: Opens a WebSocket for requests and notifications (see docs/gateway.md)
+      description: >
+        The upgrade request needs no token. If the cluster has `[auth]`, the first message must be
+        a StreamAuth, within 10 s, and the server responds with a StreamAuthenticated. Send another
+        StreamAuth to renew the token. If the token is missing, invalid, expired or revoked, the
+        server sends an error and closes the WebSocket with the code 4401.
+      security: []
       responses:
         "101": {description: "The WebSocket is open"}
         default: {$ref: "#/components/responses/Problem"}
 components:
+  securitySchemes:
+    bearer:
+      type: http
+      scheme: bearer
+      bearerFormat: JWT
+      description: Needed only if the cluster has `[auth]`. docs/security.md lists the claims and scopes
   parameters:
     Once:
       name: client_message_id
@@ -398,7 +428,14 @@ components:
       schema: {$ref: "#/components/schemas/Id"}
   responses:
     Problem:
-      description: An error in the format of RFC 9457. docs/gateway.md explains the error codes
+      description: >
+        An error in the format of RFC 9457. docs/gateway.md explains the error codes. They include
+        UNAUTHENTICATED (401) for a missing or unacceptable token, and REFUSED (403) for a request
+        that the token does not allow.
+      headers:
+        WWW-Authenticate:
+          description: 'Sent with 401: `Bearer` if there was no token, and otherwise `Bearer error="invalid_token"`'
+          schema: {type: string}
       content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}
   schemas:
     Id: {type: string, pattern: "^[0-9]{1,20}$", example: "281474976710657"}
@@ -471,6 +508,27 @@ components:
       required: [install]
       description: Give `name` or `name_base64`. `install` is a random number that the device generates once and keeps
       properties: {install: {$ref: "#/components/schemas/Id"}, name: {type: string}, name_base64: {type: string}}
+    Revoke:
+      type: object
+      properties: {device: {type: integer, minimum: 0, maximum: 65535, description: "Revoke only this device's tokens. If it is absent or 0, all of the user's tokens are revoked"}}
+    StreamAuth:
+      type: object
+      required: [auth]
+      description: The WebSocket message that presents or renews a token. Like any call, it may have an `id`
+      properties:
+        auth:
+          oneOf:
+            - {type: string, description: The JWT}
+            - {type: object, required: [token], properties: {token: {type: string, description: The JWT}}}
+    StreamAuthenticated:
+      type: object
+      required: [auth]
+      description: The response to a StreamAuth. `auth` is empty if the cluster has no `[auth]`
+      properties:
+        auth:
+          type: object
+          description: "`user` is present for a user's token, if this region knows the account"
+          properties: {expires_at: {type: string, format: date-time}, user: {$ref: "#/components/schemas/Id"}}
     Field:
       type: object
       description: The name is in `name` or `name_base64`, and the value is in `value` or `base64`
