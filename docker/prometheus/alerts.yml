@@ -83,3 +83,22 @@ groups:
         expr: homeport_queue_waiting_replicas > 0
         for: 1m
         annotations: {summary: "{{ $value }} replicas of {{ $labels.region }} answer and take no part"}
+  # Only a cluster with TLS or [auth] has these metrics.
+  - name: security
+    rules:
+      - alert: HomeportCertificateExpiresSoon
+        expr: (homeport_tls_expiry_timestamp_seconds - time()) / 86400 < 14
+        for: 1m
+        annotations: {summary: "the {{ $labels.certificate }} certificate of {{ $labels.instance }} has less than 14 days left"}
+      - alert: HomeportTlsFilesInvalid
+        expr: homeport_tls_files_invalid == 1
+        for: 1m
+        annotations: {summary: "{{ $labels.instance }} cannot use its new TLS files, and would not start with them"}
+      - alert: HomeportTokenKeysStale
+        expr: homeport_token_keys_stale == 1
+        for: 1m
+        annotations: {summary: "{{ $labels.instance }} cannot update the keys that verify tokens"}
+      - alert: HomeportAuditRecordsLost
+        expr: increase(homeport_audit_lost_total[15m]) > 0
+        for: 1m
+        annotations: {summary: "{{ $labels.instance }} has lost audit records in the last 15 minutes"}

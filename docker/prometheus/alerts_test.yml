@@ -325,3 +325,67 @@ tests:
             exp_annotations:
               summary: "2 replicas of sh answer and take no part"
       - {alertname: ReplicaWaits, eval_time: 3m, exp_alerts: []}
+
+  - name: HomeportCertificateExpiresSoon
+    interval: 1m
+    input_series:
+      # The first expires at 14 days and 59 s, and is renewed at 3m. The second expires at 15 days.
+      - series: homeport_tls_expiry_timestamp_seconds{certificate="process", instance="10.77.1.11:7101"}
+        values: 1209659 1209659 1209659 31536000
+      - series: homeport_tls_expiry_timestamp_seconds{certificate="ca", instance="10.77.1.11:7101"}
+        values: 1296000x3
+    alert_rule_test:
+      - {alertname: HomeportCertificateExpiresSoon, eval_time: 1m55s, exp_alerts: []}
+      - alertname: HomeportCertificateExpiresSoon
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {certificate: process, instance: "10.77.1.11:7101"}
+            exp_annotations:
+              summary: "the process certificate of 10.77.1.11:7101 has less than 14 days left"
+      - {alertname: HomeportCertificateExpiresSoon, eval_time: 3m, exp_alerts: []}
+
+  - name: HomeportTlsFilesInvalid
+    interval: 1m
+    input_series:
+      - series: homeport_tls_files_invalid{instance="10.77.1.11:7101"}
+        values: 0 1 1 0
+    alert_rule_test:
+      - {alertname: HomeportTlsFilesInvalid, eval_time: 1m55s, exp_alerts: []}
+      - alertname: HomeportTlsFilesInvalid
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {instance: "10.77.1.11:7101"}
+            exp_annotations:
+              summary: "10.77.1.11:7101 cannot use its new TLS files, and would not start with them"
+      - {alertname: HomeportTlsFilesInvalid, eval_time: 3m, exp_alerts: []}
+
+  - name: HomeportTokenKeysStale
+    interval: 1m
+    input_series:
+      - series: homeport_token_keys_stale{instance="10.77.1.11:7101"}
+        values: 0 1 1 0
+    alert_rule_test:
+      - {alertname: HomeportTokenKeysStale, eval_time: 1m55s, exp_alerts: []}
+      - alertname: HomeportTokenKeysStale
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {instance: "10.77.1.11:7101"}
+            exp_annotations:
+              summary: "10.77.1.11:7101 cannot update the keys that verify tokens"
+      - {alertname: HomeportTokenKeysStale, eval_time: 3m, exp_alerts: []}
+
+  - name: HomeportAuditRecordsLost
+    interval: 1m
+    input_series:
+      # A counter does not fall, so the alert ends 15 minutes after the last loss.
+      - series: homeport_audit_lost_total{instance="10.77.1.11:7101"}
+        values: 0 3x16
+    alert_rule_test:
+      - {alertname: HomeportAuditRecordsLost, eval_time: 1m55s, exp_alerts: []}
+      - alertname: HomeportAuditRecordsLost
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {instance: "10.77.1.11:7101"}
+            exp_annotations:
+              summary: "10.77.1.11:7101 has lost audit records in the last 15 minutes"
+      - {alertname: HomeportAuditRecordsLost, eval_time: 16m, exp_alerts: []}
