@@ -12,14 +12,21 @@ import struct
 class Api:
     """One connection to a gateway: `Api("127.0.0.1:7103").post("/v1/send", {...})` answers (status, JSON).
 
-    Without `forward` it is told MOVED of what is at home elsewhere."""
+    Without `forward` it is told MOVED of what is at home elsewhere. With the ssl.SSLContext `tls`
+    it uses HTTPS, and it sends `token` with every request."""
 
     answers = None  # a list gets (method, path, status, JSON) of all that any connection is answered
 
-    def __init__(self, address, timeout=60, forward=True):
+    def __init__(self, address, timeout=60, forward=True, tls=None, token=None):
         self.always = {} if forward else {"Homeport-Forward": "no"}
-        self.address = address.removeprefix("http://")
-        self.connection = http.client.HTTPConnection(self.address, timeout=timeout)
+        if token is not None:
+            self.always["Authorization"] = f"Bearer {token}"
+        self.address = address.split("://")[-1]
+        if tls:
+            self.connection = http.client.HTTPSConnection(
+                self.address, timeout=timeout, context=tls)
+        else:
+            self.connection = http.client.HTTPConnection(self.address, timeout=timeout)
 
     def request(self, method, path, body=None, headers=None):
         data = None if body is None else (body if isinstance(body, bytes) else json.dumps(body).encode())
@@ -77,13 +84,15 @@ class Closed(Exception):
 class WebSocket:
     """Just enough of RFC 6455 for a client."""
 
-    def __init__(self, address, path="/v1/stream", headers="", timeout=60, window=None):
-        host, port = address.removeprefix("http://").rsplit(":", 1)
+    def __init__(self, address, path="/v1/stream", headers="", timeout=60, window=None, tls=None):
+        host, port = address.split("://")[-1].rsplit(":", 1)
         self.sock = socket.socket()
         if window:
             self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, window)
         self.sock.settimeout(timeout)
         self.sock.connect((host, int(port)))
+        if tls:
+            self.sock = tls.wrap_socket(self.sock, server_hostname=host)
         key = base64.b64encode(os.urandom(16)).decode()
         self.sock.sendall(f"GET {path} HTTP/1.1\r\nHost: {host}:{port}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
                           f"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: {key}\r\n{headers}\r\n".encode())
