@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cstdio>
 
+#include "bench/bench_tls.h"
 #include "core/io/files.h"
 #include "quorum_queue/server/identity.h"
 #include "quorum_queue/server/replica_server.h"
@@ -26,6 +27,10 @@ int RunBenchReplica(const std::string& dir, const std::string& endpoint) {
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);
   ::signal(SIGTERM, Stop);
   ::signal(SIGINT, SIG_IGN);  // the parent ends us
+  if (const core::Status secured = UseBenchReplicaCertificate(dir + "/.."); !secured.ok()) {
+    std::fprintf(stderr, "replica: %s\n", secured.ToString().c_str());
+    return 1;
+  }
   quorum_queue::ReplicaServerOptions options;
   options.dir = dir;
   options.endpoint = endpoint;

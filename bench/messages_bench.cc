@@ -36,7 +36,10 @@ class Sender {
         targets_(std::move(targets)),
         run_(run),
         sent_to_(targets_.size()),
-        body_(std::max(options.body_bytes, sizeof(BodyStamp)), '.') {}
+        body_(std::max(options.body_bytes, sizeof(BodyStamp)), '.') {
+    if (!options.token_of) return;
+    for (const Uin sender : senders_) tokens_.push_back(options.token_of(sender));
+  }
 
   Status Run();
   int64_t measured_from_ns() const { return measured_from_ns_; }
@@ -56,6 +59,7 @@ class Sender {
   const uint64_t run_;
   std::vector<uint64_t> sent_to_;
   std::string body_;
+  std::vector<std::string> tokens_;  // One for each sender, or none.
   std::mt19937_64 random_{run_};
   uint64_t next_ = 0;
   uint64_t measured_ = 0;
@@ -79,6 +83,7 @@ void Sender::SendNext() {
   std::memcpy(body_.data(), &stamp, sizeof stamp);
   FillWithNoise(sizeof stamp, &body_);
   ++sent_to_[target];
+  if (!tokens_.empty()) client_.SetToken(tokens_[number % tokens_.size()]);
   client_.SendAsync(senders_[number % senders_.size()], client_.NewClientMessageId(),
                     targets_[target], options_.group > 0, body_,
                     [this, sent_ns = stamp.sent_ns](const Result<core::MessageId>& answer) {
@@ -185,6 +190,7 @@ Result<MessagesBenchResult> RunMessagesBench(const MessagesBenchOptions& options
   std::vector<std::unique_ptr<Receiver>> receivers;
   for (const Uin user : users) {
     ASSIGN_OR_RETURN(auto receiving, ConnectTo(options.config, options.to));
+    if (options.token_of) receiving->SetToken(options.token_of(user));
     receivers.push_back(
         std::make_unique<Receiver>(std::move(receiving), user, run, options.notified));
   }

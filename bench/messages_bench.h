@@ -32,6 +32,8 @@ struct MessagesBenchOptions {
   bool notified = false;      // receivers wait for notifications instead of held syncs
   double warmup_seconds = 1;  // not measured
   double seconds = 5;
+  // If it is set, each sender and receiver uses the token that this returns for it.
+  std::function<std::string(core::Uin)> token_of = nullptr;
 };
 
 struct MessagesBenchResult {

@@ -154,6 +154,7 @@ void AddRegionalStoreProblems(const ClusterConfig& config, const core::RegionCon
 void AddCoordinationProblems(const ClusterConfig& config, std::vector<ClusterProblem>* problems) {
   if (config.coordination.kind == core::CoordinationKind::kNone) return;
   const auto status = ProbeStore(config, config.coordination);
+  if (status.status().code() == core::Code::kRefused) return;  // The operator has only a token.
   if (!status.ok()) {
     problems->push_back(
         {"", "coordination_down", "the coordination store is down: " + status.status().message()});

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "bench/bench_replica.h"
+#include "bench/bench_tls.h"
 #include "bench/messages_bench.h"
 #include "bench/migrations_bench.h"
 #include "bench/queue_bench.h"
@@ -12,6 +13,8 @@
 #include "bench/sync_bench.h"
 #include "cli/bench/bench_cluster.h"
 #include "cli/common/verbs.h"
+#include "cli/security/local_tokens.h"
+#include "core/tls/security.h"
 
 namespace homeport::cli {
 namespace {
@@ -26,6 +29,7 @@ struct QueueOptions {
   uint64_t entries = 0;
   bool keep_all = false;
   bool limits = false;
+  bool secure = false;
   std::string kill;
 };
 struct MessagesOptions {
@@ -41,6 +45,7 @@ struct MessagesOptions {
   bool settle = false;
   bool notified = false;
   bool wan = false;
+  bool secure = false;
   std::string from;
   std::string to;
 };
@@ -163,7 +168,11 @@ core::Result<bench::QueueLimits> MeasureLimits(const QueueOptions& options,
 
 // In `dir`, which the caller removes.
 int BenchQueueIn(const std::string& dir, const Globals& globals, const QueueOptions& options) {
-  const auto result = bench::RunQueueBench(ToBench(options, dir));
+  const bench::QueueBenchOptions queue = ToBench(options, dir);
+  const Status secured = options.secure ? bench::UseNewBenchCertificates(queue.dir) : Status();
+  if (!secured.ok()) return PrintError("bench queue", secured);
+  const auto result = bench::RunQueueBench(queue);
+  core::SetProcessSecurity({});  // The limits are those of clear text.
   if (!result.ok()) return PrintError("bench queue", result.status());
   const bool as_json = globals.format == Format::kJson;
   Json json = ToJson(options, *result);
@@ -251,7 +260,8 @@ void PrintRuns(const std::vector<MessagesRun>& runs, Format format) {
 
 int BenchMessages(const Globals& globals, const MessagesOptions& options) {
   std::unique_ptr<TemporaryCluster> temporary;
-  auto measured = ClusterToMeasure(globals, options.wan, &temporary);
+  auto measured = options.secure ? SecureClusterToMeasure(globals, options.wan, &temporary)
+                                 : ClusterToMeasure(globals, options.wan, &temporary);
   if (!measured.ok()) return PrintError("bench messages", measured.status());
   const ClusterConfig config = std::move(measured).value();
   std::vector<MessagesRun> runs = RunsFor(config, options);
@@ -275,6 +285,12 @@ int BenchMessages(const Globals& globals, const MessagesOptions& options) {
     messages.stored = options.stored;
     if (options.settle) messages.after_storing = [&] { return AwaitSettled(config); };
     messages.notified = options.notified;
+    if (const auto tokens = LocalTokens::Open(config); options.secure && tokens.ok()) {
+      messages.token_of = [signer = *tokens](core::Uin user) {
+        core::Claims claims{std::to_string(user.value())};
+        return signer.Sign(&claims, std::chrono::days(1));
+      };
+    }
     auto result = bench::RunMessagesBench(messages);
     if (!result.ok()) return PrintError("bench messages", result.status());
     run.result = *result;
@@ -409,6 +425,7 @@ void AddQueueBench(CommandLine& line, flags::App* noun) {
       ->capture_default_str();
   queue->add_option("--kill", options->kill, "Kill a replica or the writer halfway through the run")
       ->check(flags::IsMember({"replica", "writer"}));
+  queue->add_flag("--secure", options->secure, "Use TLS between the writer and the replicas");
   queue->add_option("--entries", options->entries, "Stop after this many entries are committed");
   queue->add_flag("--keep-all", options->keep_all,
                   "Trim nothing, to measure the cost of a long log");
@@ -455,6 +472,8 @@ void AddMessagesBench(CommandLine& line, flags::App* noun) {
                      "Make receivers wait for a notification and then sync");
   messages->add_flag("--wan", options->wan,
                      "Put the temporary cluster's regions, sh and hk, 15 ms apart each way");
+  messages->add_flag("--secure", options->secure,
+                     "Make the temporary cluster require TLS, and give each user a token");
   messages->add_option("--from", options->from, "The senders' home region")->type_name("REGION");
   messages->add_option("--to", options->to, "The receivers' home region")->type_name("REGION");
 }

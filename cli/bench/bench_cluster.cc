@@ -4,9 +4,12 @@
 
 #include <sstream>
 #include <thread>
+#include <utility>
 
 #include "cli/common/http_get.h"
 #include "cli/common/output.h"
+#include "cli/security/local_tokens.h"
+#include "core/tls/security.h"
 
 namespace homeport::cli {
 namespace {
@@ -31,19 +34,46 @@ Result<bool> IsSettled(const ClusterConfig& config) {
   return true;
 }
 
-}  // namespace
+// An operator's requests would each be audited, so a benchmark acts as a service where it can.
+void ActAsService(const ClusterConfig& config) {
+  core::Security security = core::ProcessSecurity();
+  const Result<LocalTokens> tokens = LocalTokens::Open(config);
+  if (!security.token.empty() || !tokens.ok()) return;
+  core::Claims claims{.subject = "bench", .is_service = true};
+  if (config.security.auth.operator_tokens) claims.operator_role = core::Role::kOperator;
+  security.token = tokens->Sign(&claims, std::chrono::days(1));
+  core::SetProcessSecurity(std::move(security));
+}
 
-Result<ClusterConfig> ClusterToMeasure(const Globals& globals, bool wan,
-                                       std::unique_ptr<TemporaryCluster>* temporary) {
-  if (!globals.data.empty() || !globals.config.empty()) return LoadCluster(globals);
+Result<ClusterConfig> StartTemporary(bool wan, bool secure,
+                                     std::unique_ptr<TemporaryCluster>* temporary) {
   Say(fmt::format("no --data or --config: on a temporary cluster of two regions{}",
                   wan ? " with a WAN box between them" : ""));
   UpOptions up;
   up.make.wan = wan;
+  up.make.secure = secure;
+  up.make.user_rate = 1'000'000;  // The limit is checked, but is never reached.
   up.make.regions = {"sh", "hk"};
   up.processes = true;
   ASSIGN_OR_RETURN(*temporary, TemporaryCluster::Start(up));
+  ActAsService((*temporary)->config());
   return (*temporary)->config();
+}
+
+}  // namespace
+
+Result<ClusterConfig> ClusterToMeasure(const Globals& globals, bool wan,
+                                       std::unique_ptr<TemporaryCluster>* temporary) {
+  if (globals.data.empty() && globals.config.empty()) return StartTemporary(wan, false, temporary);
+  ASSIGN_OR_RETURN(ClusterConfig config, LoadCluster(globals));
+  if (globals.cert.empty()) ActAsService(config);
+  return config;
+}
+
+Result<ClusterConfig> SecureClusterToMeasure(const Globals& globals, bool wan,
+                                             std::unique_ptr<TemporaryCluster>* temporary) {
+  if (globals.data.empty() && globals.config.empty()) return StartTemporary(wan, true, temporary);
+  return Status::BadRequest("--secure is for a temporary cluster; leave out --data and --config");
 }
 
 Status AwaitSettled(const ClusterConfig& config) {

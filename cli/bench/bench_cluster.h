@@ -12,6 +12,10 @@ namespace homeport::cli {
 Result<ClusterConfig> ClusterToMeasure(const Globals& globals, bool wan,
                                        std::unique_ptr<TemporaryCluster>* temporary);
 
+// Starts a temporary cluster that requires TLS and tokens.
+Result<ClusterConfig> SecureClusterToMeasure(const Globals& globals, bool wan,
+                                             std::unique_ptr<TemporaryCluster>* temporary);
+
 // Until no region has anything left to replay or to compact. kUnavailable after half an hour.
 Status AwaitSettled(const ClusterConfig& config);
 

@@ -21,10 +21,11 @@ constexpr size_t kResponseReadMax = 16 << 20;
 
 // The server sends one response, without chunks, and closes the connection.
 core::Result<HttpAnswer> GetOverTls(int fd, const std::shared_ptr<core::Tls>& tls,
-                                    const std::string& request, core::Instant deadline) {
+                                    const std::string& name, const std::string& request,
+                                    core::Instant deadline) {
   core::BlockingStream stream(fd, deadline);
   std::string hello;
-  auto session = core::TlsSession::Connect(tls, "", {}, &hello);
+  auto session = core::TlsSession::Connect(tls, name, {}, &hello);
   std::string response;
   if (stream.Handshake(std::move(session), hello) && stream.Write(request)) {
     for (std::string more;
@@ -47,14 +48,14 @@ core::Result<HttpAnswer> GetOverTls(int fd, const std::shared_ptr<core::Tls>& tl
 
 core::Result<HttpAnswer> ConnectAndGet(const core::SocketAddress& address,
                                        const std::shared_ptr<core::Tls>& tls,
-                                       const std::string& request,
+                                       const std::string& name, const std::string& request,
                                        std::chrono::microseconds timeout) {
   const int fd = ::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return core::Status::Unavailable(std::strerror(errno));
   const timeval limit = {timeout.count() / 1'000'000, timeout.count() % 1'000'000};
   ::setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);  // It limits connect, too.
   auto answer = ::connect(fd, address.raw(), address.size) == 0
-                    ? GetOverTls(fd, tls, request, core::SteadyNow() + 2 * timeout)
+                    ? GetOverTls(fd, tls, name, request, core::SteadyNow() + 2 * timeout)
                     : core::Status::Unavailable(std::strerror(errno));
   ::close(fd);
   return answer;
@@ -76,7 +77,7 @@ core::Result<HttpAnswer> HttpGet(const std::string& address, const std::string& 
   if (tls != nullptr) {
     tls->ReloadIfDue(core::SteadyNow());
     const auto answer = ConnectAndGet(
-        found->front(), tls,
+        found->front(), tls, address,
         fmt::format("GET {} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n\r\n", path, address),
         timeout);
     return answer.ok() ? answer : no_answer(answer.status().message());

@@ -178,7 +178,8 @@ ClusterConfig ConfigFor(const MakeClusterOptions& options, int* next_port) {
     config.security.auth = {.issuer = "homeport:" + config.cluster,
                             .audience = "homeport",
                             .keys = config.security.certs + '/' + kTokenKeysFile,
-                            .operator_tokens = true};
+                            .operator_tokens = true,
+                            .user_rate = options.user_rate};
   }
   config.coordination.kind = core::CoordinationKind::kEmbedded;
   config.coordination.endpoints = {fmt::format("tcp://127.0.0.1:{}", port++)};

@@ -25,6 +25,7 @@ struct MakeClusterOptions {
   uint16_t nodes = 0;      // Per region, each in a zone of its own. 0: each region is one daemon.
   core::Placement placement = core::Placement::kSpread;
   bool secure = false;  // It requires TLS and tokens, and gets a CA and a key for tokens.
+  uint32_t user_rate = core::AuthConfig().user_rate;  // Only if it is secure.
 };
 
 // In a cluster's directory: what its WAN box is told. There is one if and only if this file is.

@@ -116,7 +116,8 @@ TrafficSample TrafficMeter::Measure(core::Duration duration) {
   for (const core::Instant end = core::SteadyNow() + duration; core::SteadyNow() < end;) {
     const core::Instant begun = core::SteadyNow();
     const core::Uin user = absent_users_[probes_sent_++ % absent_users_.size()];
-    const bool has_failed = core::IsNotNow(client_->Sync(user, "", {}, {}).status().code());
+    // This read goes to the shard's primary, and needs no right to read bodies.
+    const bool has_failed = core::IsNotNow(client_->AwaitSequenced(user, user, {}).status().code());
     sample.probes += {1, has_failed ? 1.0 : 0.0, 1,
                       std::chrono::duration<double>(core::SteadyNow() - begun).count()};
     std::this_thread::sleep_for(kProbeEvery);

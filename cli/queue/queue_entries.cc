@@ -11,6 +11,8 @@
 #include "core/io/clock.h"
 #include "core/messaging/entries/describe.h"
 #include "core/messaging/entries/entry.h"
+#include "core/tls/security.h"
+#include "core/tls/tls.h"
 #include "quorum_queue/client/queue_reader.h"
 #include "quorum_queue/protocol/grants.h"
 
@@ -241,11 +243,20 @@ std::vector<std::string> RowOf(const ClusterConfig& config, const Entry& entry,
   return row;
 }
 
+// A replica would only end the connection, which gives no reason.
+Status CheckMayReadEntries() {
+  const std::shared_ptr<core::Tls> tls = core::ProcessSecurity().tls;
+  const std::optional<core::PeerIdentity> own = tls != nullptr ? tls->identity() : std::nullopt;
+  if (!own || !core::IsOperatorRole(own->role) || own->may_read_bodies) return {};
+  return Status::Refused("this needs the right to read message bodies");
+}
+
 int Inspect(const Globals& globals, const Options& options) {
   const auto config = LoadCluster(globals);
   if (!config.ok()) return PrintError("queue inspect", config.status());
   const auto stream = ParseStream(*config, options.stream);
   if (!stream.ok()) return PrintError("queue inspect", stream.status());
+  if (Status bad = CheckMayReadEntries(); !bad.ok()) return PrintError("queue inspect", bad);
   Json json = {{"stream", stream->name}, {"entries", Json::array()}};
   Table table({"SEQ", "EPOCH", "BYTES", "KIND", "WRITTEN", "EFFECTS", "INTENTS", "CURSORS"});
   uint64_t left = options.count;
@@ -279,6 +290,7 @@ int Dump(const Globals& globals, const Options& options) {
   if (!config.ok()) return PrintError("queue dump", config.status());
   const auto stream = ParseStream(*config, options.stream);
   if (!stream.ok()) return PrintError("queue dump", stream.status());
+  if (Status bad = CheckMayReadEntries(); !bad.ok()) return PrintError("queue dump", bad);
   std::unique_ptr<std::FILE, CloseFile> file;
   if (!options.out.empty()) {
     file.reset(std::fopen(options.out.c_str(), "wx"));

@@ -40,6 +40,7 @@ Result<std::vector<RegionQueue>> Look(const Globals& globals, const Options& opt
     router::ClientOptions client;
     client.timeout = TimeoutOf(globals, kTimeout);
     client.region = region.name;
+    client.operator_secret = config.secret;
     client.gateways = {
         {region.name, region.incarnation, region.gateway, config.NodesSeenFrom("", region)}};
     const auto connected = router::Client::Connect(std::move(client));

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 #include "cli/common/credentials.h"
@@ -26,6 +27,16 @@ Result<std::string> ReadCertFile(const std::string& path) {
 std::string EndedWithNewline(std::string text) {
   if (!text.empty() && !text.ends_with('\n')) text += '\n';
   return text;
+}
+
+// Returns whether the file has a certificate for all of `hosts`.
+bool NamesAll(const std::string& file, const std::vector<std::string>& hosts) {
+  const core::Result<std::string> pem = core::ReadFile(file);
+  if (!pem.ok()) return false;
+  const auto described = core::DescribeCertificates(*pem, file);
+  return described.ok() && std::ranges::all_of(hosts, [&](const std::string& host) {
+           return std::ranges::count(described->front().hosts, host) > 0;
+         });
 }
 
 }  // namespace
@@ -82,10 +93,13 @@ CertStore::Files CertStore::CreateMissing(std::chrono::seconds lifetime) const {
     written = {PathOf(core::kCaFile), admin + ".crt"};
   }
   for (const core::ProcessInfo& process : core::ProcessesOf(config_)) {
-    const std::string stem = core::CertificateStemOf(config_, process);
-    if (core::Exists(stem + ".crt")) continue;
-    RETURN_IF_ERROR(
-        Issue(stem, process.IdentityIn(config_), core::HostsOf(config_, process), lifetime));
+    const std::string stem = PathOf(process.Name());
+    const std::vector<std::string> hosts = core::HostsOf(config_, process);
+    if (core::Exists(stem + ".crt") ||
+        NamesAll(core::CertificateStemOf(config_, process) + ".crt", hosts)) {
+      continue;
+    }
+    RETURN_IF_ERROR(Issue(stem, process.IdentityIn(config_), hosts, lifetime));
     written.push_back(stem + ".crt");
   }
   return written;

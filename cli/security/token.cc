@@ -1,22 +1,17 @@
 // homeport token, and homeport user revoke.
-#include <fmt/format.h>
-
 #include <thread>
 
 #include "cli/common/accounts.h"
 #include "cli/common/credentials.h"
 #include "cli/common/verbs.h"
-#include "cli/security/cert_store.h"
+#include "cli/security/local_tokens.h"
 #include "core/io/clock.h"
-#include "core/io/files.h"
 #include "core/messaging/values/revocation.h"
-#include "core/tokens/token_signer.h"
 
 namespace homeport::cli {
 namespace {
 
 constexpr uint32_t kTokenSecondsMax = 366 * 24 * 3600;
-constexpr uint64_t kSigningKeyBytesMax = 64 << 10;
 
 struct TokenOptions {
   std::string subject;
@@ -29,31 +24,19 @@ struct TokenOptions {
 
 Status PrintToken(const Globals& globals, const TokenOptions& options) {
   ASSIGN_OR_RETURN(const ClusterConfig config, LoadConfigOnly(globals));
-  const core::AuthConfig& auth = config.security.auth;
-  const std::string file = CertStore(config).directory() + '/' + kTokenKeyFile;
-  if (!auth.is_on())
-    return Status::BadRequest(config.file + " has no [auth], so it needs no token");
-  if (!core::Exists(file)) {
-    return Status::BadRequest(
-        fmt::format("{} does not exist; this cluster's tokens come from {}", file, auth.issuer));
-  }
-  if (!options.role.empty() && !auth.operator_tokens) {
+  ASSIGN_OR_RETURN(const LocalTokens tokens, LocalTokens::Open(config));
+  if (!options.role.empty() && !config.security.auth.operator_tokens) {
     return Status::BadRequest("--role needs operator_tokens = true in [auth]");
   }
-  ASSIGN_OR_RETURN(const std::string key, core::ReadTextFile(file, kSigningKeyBytesMax));
-  ASSIGN_OR_RETURN(const core::TokenSigner signer, core::TokenSigner::FromKey(key, file));
-  const core::WallMs now = std::chrono::floor<std::chrono::seconds>(core::WallNow());
-  const core::Claims claims{options.subject.empty() ? "service" : options.subject,
-                            now,
-                            now + std::chrono::seconds(options.seconds),
-                            core::DeviceNumber(options.device),
-                            options.service,
-                            core::ParseRole(options.role),
-                            options.bodies};
+  core::Claims claims{.subject = options.subject.empty() ? "service" : options.subject,
+                      .device = core::DeviceNumber(options.device),
+                      .is_service = options.service,
+                      .operator_role = core::ParseRole(options.role),
+                      .may_read_bodies = options.bodies};
   if (!core::IsUtf8(claims.subject) || (options.subject.empty() && !options.service)) {
     return Status::BadRequest("say whose token it is, in UTF-8: --user NAME, or --service");
   }
-  const std::string token = signer.Sign(claims, auth);
+  const std::string token = tokens.Sign(&claims, std::chrono::seconds(options.seconds));
   globals.format == Format::kJson
       ? PrintJson({{"token", token}, {"expires_at", FormatTime(claims.expires_at.count())}})
       : PrintLine(token);
@@ -69,6 +52,10 @@ int RevokeTokens(const Globals& globals, const TokenOptions& options) {
   if (changed.ok()) {
     std::this_thread::sleep_for(std::chrono::seconds(1) -
                                 core::WallNow() % std::chrono::seconds(1));
+  }
+  if (changed.ok() && options.device != 0) {
+    Say("A token without the claim homeport_device can still act for the user. To end those too, "
+        "leave out --device.");
   }
   return PrintChanged("user revoke", changed, globals.format, "revoked", "revoked");
 }

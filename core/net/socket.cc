@@ -271,6 +271,11 @@ Result<std::unique_ptr<DealerSocket>> DealerSocket::Connect(
     const PeerId& identity, const std::function<void(DealerSocket&)>& prepare,
     const ExpectedPeer& expected) {
   if (const std::shared_ptr<Tls> tls = context.tls()) {
+    if (!tls->identity() && (expected.kind == ExpectedPeer::Kind::kReplica ||
+                             expected.kind == ExpectedPeer::Kind::kCoordinator)) {
+      return Status::Refused(
+          "replicas and the coordination store accept no token; this needs a certificate (--cert)");
+    }
     // The frames of a message hold one frame's worth of bodies, and a head that describes them.
     const ZmtpDealersOptions options = {.message_bytes_max = 2 * frame_bytes_max,
                                         .frames_max = kFramesMax,

@@ -385,10 +385,10 @@ bool ZmtpRouter::Impl::Identify(uint64_t number, Connection& connection) {
   PeerId id = connection.session.identity();
   if (id.starts_with('\0')) return false;  // so begin those that are given
   if (id.size() > options.identity_bytes_max) id.clear();
-  if (options.proof == PeerProof::kByOwner && !(connection.caller && connection.caller->identity) &&
-      !(options.proves_identity && options.proves_identity(id))) {
-    id.clear();
-  }
+  const bool is_proven = options.proof != PeerProof::kByOwner ||
+                         (connection.caller && connection.caller->identity) ||
+                         (options.proves_identity && options.proves_identity(id));
+  if (!is_proven) id.clear();
   // A peer must not receive the responses that are meant for another holder of a certificate.
   const auto holder = numbers.find(id);
   if (holder != numbers.end() && connection.caller != nullptr) {
@@ -404,9 +404,7 @@ bool ZmtpRouter::Impl::Identify(uint64_t number, Connection& connection) {
   if (const auto former = numbers.find(id); former != numbers.end()) Close(former->second);
   numbers[id] = number;
   connection.id = std::move(id);
-  if (options.proof != PeerProof::kByOwner || (connection.caller && connection.caller->identity)) {
-    Vouch(number, connection);
-  }
+  if (is_proven) Vouch(number, connection);
   return true;
 }
 

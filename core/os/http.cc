@@ -18,7 +18,6 @@
 namespace homeport::core {
 namespace {
 
-constexpr size_t kThreads = 4;
 constexpr size_t kRequestBytesMax = 8192;
 constexpr auto kClientTimeout = std::chrono::seconds(5);
 
@@ -43,7 +42,6 @@ class HttpServerThread final : public HttpServer {
                    std::function<Health()> ready, std::function<void()> before_scrape,
                    const Security& security)
       : server_(security) {
-    server_.new_task_queue = [] { return new httplib::ThreadPool(kThreads); };
     server_.set_socket_options(ReuseAddressOnly);
     server_.set_payload_max_length(kRequestBytesMax);
     server_.set_read_timeout(kClientTimeout);

@@ -6,6 +6,9 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <functional>
+#include <future>
+#include <semaphore>
 #include <string>
 #include <utility>
 
@@ -17,9 +20,10 @@
 namespace homeport::core {
 namespace {
 
-constexpr Duration kExchangeWithin = std::chrono::seconds(10);
-// The few threads of the server must not wait long for a client that sends nothing.
-constexpr Duration kFirstByteWithin = std::chrono::seconds(2);
+constexpr Duration kRequestWithin = std::chrono::seconds(5);  // The handshake is included.
+constexpr Duration kWriteWithin = std::chrono::seconds(5);
+constexpr size_t kConnectionsMax = 64;
+constexpr const char* kConnecting = "connect to the monitoring port";
 constexpr size_t kRequestReadMax = 64 << 10;
 // The server passes the caller to a handler in this header, after it has removed any that came.
 constexpr const char* kCallerHeader = "Homeport-Caller";
@@ -36,6 +40,7 @@ class StreamAdapter final : public httplib::Stream {
     return read_ <= kRequestReadMax ? static_cast<ssize_t>(count) : -1;
   }
   ssize_t write(const char* bytes, size_t size) override {
+    stream_->set_deadline(SteadyNow() + kWriteWithin);
     return stream_->Write({bytes, size}) ? static_cast<ssize_t>(size) : -1;
   }
   void get_remote_ip_and_port(std::string&, int&) const override {}
@@ -48,18 +53,41 @@ class StreamAdapter final : public httplib::Stream {
   size_t read_ = 0;
 };
 
+// Gives each connection a thread, so that a few silent ones delay no other. While kConnectionsMax
+// are served, `enqueue` blocks, and further connections wait in the kernel's backlog.
+class ConnectionThreads final : public httplib::TaskQueue {
+ public:
+  void enqueue(std::function<void()> serve) override {
+    room_.acquire();
+    on_idle();
+    running_.push_back(std::async(std::launch::async, [this, serve = std::move(serve)] {
+      serve();
+      room_.release();
+    }));
+  }
+  void on_idle() override {
+    std::erase_if(running_, [](const std::future<void>& one) {
+      return one.wait_for(Duration(0)) == std::future_status::ready;
+    });
+  }
+  void shutdown() override { running_.clear(); }
+
+ private:
+  std::counting_semaphore<kConnectionsMax> room_{kConnectionsMax};
+  std::vector<std::future<void>> running_;
+};
+
 // Returns the caller if it may send a request, and otherwise records why not.
 std::optional<Caller> Admit(const Security& security, socket_t socket, BlockingStream* stream) {
   SocketAddress address;
   if (::getpeername(socket, address.raw(), &address.size) != 0) return std::nullopt;
   Caller caller{JoinHostPort(address.Numeric()), std::nullopt};
   if (security.tls == nullptr) return caller;
-  const char* const what = "connect to the monitoring port";
-  const std::optional<char> first = BlockingStream(socket, SteadyNow() + kFirstByteWithin).Peek();
+  const std::optional<char> first = stream->Peek();
   if (!first) return std::nullopt;
   if (*first != kTlsFirstByte) {
     if (!security.requires_tls()) return caller;
-    security.Refuse(Refusal::kClearText, caller, what, "TLS is required");
+    security.Refuse(Refusal::kClearText, caller, kConnecting, "TLS is required");
     return std::nullopt;
   }
   if (stream->Handshake(TlsSession::Accept(security.tls, ClientCertificate::kOptional))) {
@@ -68,13 +96,14 @@ std::optional<Caller> Admit(const Security& security, socket_t socket, BlockingS
   }
   const TlsSession& session = *stream->session();
   if (!session.failure().empty())
-    security.Refuse(session.refusal(), caller, what, session.failure());
+    security.Refuse(session.refusal(), caller, kConnecting, session.failure());
   return std::nullopt;
 }
 
 }  // namespace
 
 SecureHttpServer::SecureHttpServer(Security security) : security_(std::move(security)) {
+  new_task_queue = [] { return new ConnectionThreads; };
   if (security_.audit == nullptr) return;
   Get("/audit", [this](const httplib::Request& request, httplib::Response& response) {
     ServeAudit(request, response);
@@ -82,17 +111,24 @@ SecureHttpServer::SecureHttpServer(Security security) : security_(std::move(secu
 }
 
 bool SecureHttpServer::process_and_close_socket(socket_t socket) {
-  BlockingStream stream(socket, SteadyNow() + kExchangeWithin);
+  const Instant request_by = SteadyNow() + kRequestWithin;
+  BlockingStream stream(socket, request_by);
   const std::optional<Caller> caller = Admit(security_, socket, &stream);
   bool is_served = false;
+  bool has_request = false;
   if (caller) {
     StreamAdapter adapter(&stream, socket);
     bool is_closed = false;
     is_served = process_request(adapter, true, is_closed, [&](httplib::Request& request) {
+      has_request = true;
       request.headers.erase(kCallerHeader);
       request.set_header(kCallerHeader, FormatCaller(*caller));
     });
     stream.Close();
+  }
+  if (!has_request && SteadyNow() >= request_by) {
+    security_.Refuse(Refusal::kLimit, caller.value_or(Caller()), kConnecting,
+                     "it sent no request in time");
   }
   ::shutdown(socket, SHUT_RDWR);
   ::close(socket);

@@ -17,6 +17,8 @@ class BlockingStream {
   // It does not own `fd`.
   BlockingStream(int fd, Instant deadline) : fd_(fd), deadline_(deadline) {}
 
+  void set_deadline(Instant deadline) { deadline_ = deadline; }
+
   // Returns the next byte without consuming it, or nullopt if none comes in time.
   std::optional<char> Peek() const;
   // Sends `first_bytes` and completes the handshake. Afterwards all bytes go through `session`.
@@ -36,7 +38,7 @@ class BlockingStream {
   bool WriteRaw(std::string_view bytes) const;
 
   const int fd_;
-  const Instant deadline_;
+  Instant deadline_;
   std::unique_ptr<TlsSession> session_;
   std::string unread_;
   bool is_over_ = false;

@@ -29,6 +29,7 @@ TlsOptions ClusterTlsOptions(const ClusterConfig& config, const std::string& cer
       {directory + kCaFile, cert, key, directory + kDenyFile}, config.security.tls, config.cluster};
   for (const ProcessInfo& process : ProcessesOf(config)) {
     if (!process.endpoint.empty()) options.servers[process.endpoint] = ExpectedAt(process);
+    if (!process.http.empty()) options.servers[process.http] = ExpectedAt(process);
   }
   for (const RegionConfig& region : config.regions) {
     options.servers[region.gateway] = {ExpectedPeer::Kind::kGateway, region.DirectoryName()};

@@ -99,6 +99,8 @@ Result<Claims> ReadClaims(std::string_view payload_text, const AuthConfig& confi
   ASSIGN_OR_RETURN(claims.issued_at, TimeClaim(payload, "iat"));
   ASSIGN_OR_RETURN(claims.expires_at, TimeClaim(payload, "exp"));
   if (claims.issued_at > now + kIssuerClockAheadMax) return BadClaim("iat", "in the past");
+  // The token exists already, so a revocation from now on must apply to it.
+  claims.issued_at = std::min(claims.issued_at, now);
   if (payload.contains("nbf")) {
     ASSIGN_OR_RETURN(const WallMs valid_from, TimeClaim(payload, "nbf"));
     if (valid_from > now + kIssuerClockAheadMax) return BadClaim("nbf", "in the past");

@@ -5,6 +5,7 @@
 //   line_queue read REPLICA REPLICA REPLICA             # SEQ LINE: all there is, then what comes
 //
 // A replica is its endpoint, "tcp://10.0.0.1:7110", in the order of their numbers.
+// If HOMEPORT_CA, HOMEPORT_CERT and HOMEPORT_KEY name PEM files, it connects with TLS.
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -13,6 +14,8 @@
 #include <string_view>
 #include <vector>
 
+#include "core/tls/security.h"
+#include "core/tls/tls.h"
 #include "quorum_queue/local_grant_store.h"
 #include "quorum_queue/queue_reader.h"
 #include "quorum_queue/queue_writer.h"
@@ -64,6 +67,20 @@ void AppendLines(const std::string& grants_file,
 
 }  // namespace
 
+// Every core::Context that is made afterwards uses this certificate.
+static bool UseTlsFromEnvironment() {
+  const auto path = [](const char* name) {
+    const char* value = std::getenv(name);
+    return std::string(value != nullptr ? value : "");
+  };
+  if (path("HOMEPORT_CA").empty()) return true;
+  const auto tls =
+      core::Tls::Open({{path("HOMEPORT_CA"), path("HOMEPORT_CERT"), path("HOMEPORT_KEY")}});
+  if (tls.ok()) core::SetProcessSecurity({.tls = *tls});
+  if (!tls.ok()) std::fprintf(stderr, "line_queue: %s\n", tls.status().ToString().c_str());
+  return tls.ok();
+}
+
 int main(int argc, char** argv) {
   const std::string_view verb = argc > 1 ? argv[1] : "";
   const bool appends = verb == "append" && argc == 6;
@@ -73,6 +90,7 @@ int main(int argc, char** argv) {
                  "line_queue read REPLICA REPLICA REPLICA\n");
     return 2;
   }
+  if (!UseTlsFromEnvironment()) return 1;
   std::vector<QueueClient::Endpoint> replicas;
   for (uint8_t slot = 0; slot < 3; ++slot) replicas.push_back({{0, slot}, argv[argc - 3 + slot]});
   if (!appends) ReadLines(replicas);

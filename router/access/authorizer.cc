@@ -51,6 +51,10 @@ Status CheckOperator(Role role, bool may_read_bodies, const AccessRule& rule) {
     return Status::Refused(fmt::format("this needs the role {}, and yours is {}",
                                        core::RoleName(*rule.operators), core::RoleName(role)));
   }
+  // A sync acknowledges messages for its device, and replaces that device's long poll.
+  if (rule.device != core::DeviceNumber() && role != Role::kAdmin) {
+    return Status::Refused("only an admin may act as one of a user's devices");
+  }
   if (rule.reads_bodies && !may_read_bodies) {
     return Status::Refused("this needs the right to read message bodies");
   }
@@ -183,6 +187,15 @@ Status Authorizer::CheckToken(core::Instant now, const core::Claims& claims, con
   RETURN_IF_ERROR(Recheck(lease));
   if (rule.device != none && rule.device != lease.device) {
     return Status::Refused("the token is for another device");
+  }
+  if (claims.device != none && RevokedBy(request) &&
+      std::get<core::PutRecord>(std::get<core::ChangeCommand>(request)).key !=
+          core::RevocationKey(claims.device)) {
+    return Status::Refused("the token of a device can revoke only that device");
+  }
+  // Every other read waits until the rows are there, and so until the revocations are.
+  if (!has_all_rows && std::holds_alternative<ReadRecordRequest>(request)) {
+    return Status::Unavailable("this region has not read all revocations yet; try again");
   }
   // The limit comes after the token's checks, so that nobody else can use up a user's allowance.
   const uint64_t key =

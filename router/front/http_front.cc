@@ -159,13 +159,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
       CountRefusal(token_status_);
       return RefuseAndClose(HttpStatusOf(token_status_.code()), token_status_);
     }
-    if (hub_->unfinished_bytes + size > kUnfinishedBytesMax * (size > kSmallBodyBytes ? 1 : 2)) {
-      hub_->security.Refuse(core::Refusal::kLimit, stream_.caller(), "send an HTTP request",
-                            "too many requests are unfinished");
-      return RefuseAndClose(
-          429, Status::Overloaded(1000, "too many requests are being received here; try again"));
-    }
-    hub_->unfinished_bytes += unfinished_bytes_ = size;
     if (head.version() < 11 || !beast::iequals(head[http::field::expect], "100-continue")) {
       return ReadBody();
     }
@@ -193,9 +186,24 @@ class Connection : public std::enable_shared_from_this<Connection> {
     }
   }
   void ReadBody() {
-    http::async_read(
+    http::async_read_some(
         stream_, buffer_, *parser_,
-        [self = shared_from_this()](error_code failed, size_t) { self->OnRead(failed); });
+        [self = shared_from_this()](error_code failed, size_t) { self->OnBodyPart(failed); });
+  }
+  // Only bytes that have arrived count, so that announcing a large body takes no room from others.
+  void OnBodyPart(error_code failed) {
+    if (failed || parser_->is_done()) return OnRead(failed);
+    const uint64_t size = parser_->get().body().size();
+    hub_->unfinished_bytes += size - std::exchange(unfinished_bytes_, size);
+    if (hub_->unfinished_bytes <= kUnfinishedBytesMax * (size > kSmallBodyBytes ? 1 : 2)) {
+      return ReadBody();
+    }
+    hub_->unfinished_bytes -= std::exchange(unfinished_bytes_, 0);
+    std::string().swap(parser_->get().body());
+    hub_->security.Refuse(core::Refusal::kLimit, stream_.caller(), "send an HTTP request",
+                          "too many requests are unfinished");
+    RefuseAndClose(
+        429, Status::Overloaded(1000, "too many requests are being received here; try again"));
   }
 
   void OnRead(error_code failed) {
@@ -256,8 +264,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     }
     auto read =
         ReadApiRequest(is_head_ ? "GET" : View(request.method_string()), target, request.body());
-    const auto* body = std::get_if<RequestBody>(&read);
-    if (!token_status_.ok() && !(body != nullptr && RuleOf(*body).is_public)) {
+    const auto* parsed = std::get_if<RequestBody>(&read);
+    if (!token_status_.ok() && !(parsed != nullptr && RuleOf(*parsed).is_public)) {
       CountRefusal(token_status_);
       return Refuse(HttpStatusOf(token_status_.code()), token_status_);
     }

@@ -52,8 +52,10 @@ auto AnswerOf(const core::Command& command) {
 Status Gateway::Impl::CheckCommand(const core::Command& command,
                                    std::optional<Admission::Stranger>* stranger) {
   RETURN_IF_ERROR(admission.Admit(command, stranger));
-  // A blocked region still carries out admin commands.
-  if (core::IssuerOf(command) != core::Issuer::kOperator) {
+  // A blocked region still carries out admin commands and revocations.
+  const auto* put = std::get_if<core::PutRecord>(&command);
+  const bool revokes = put != nullptr && put->table == core::kRevocationTable;
+  if (core::IssuerOf(command) != core::Issuer::kOperator && !revokes) {
     RETURN_IF_ERROR(states.CheckUnblocked(self));
     RETURN_IF_ERROR(region->HasRoom());
   }

@@ -204,7 +204,8 @@ def operations(cluster):
             served |= set(re.findall(r"^homeport_\w+", answer.read().decode(), re.MULTILINE))
     with open(ALERTS) as rules:
         asked = set(re.findall(r"\bhomeport_\w+", rules.read()))
-    asked = {name for name in asked if "_node_" not in name}  # nodes_test.py checks these.
+    # nodes_test.py and tls_test.py check the metrics that only their clusters have.
+    asked = {name for name in asked if not re.search("_node_|_tls_|_token_|_audit_", name)}
     c.check(asked and asked <= served, f"alerts of what nobody serves: {asked - served}")
 
 
