@@ -10,15 +10,23 @@ FROM debian:bookworm-slim AS base
 ARG PACKAGES=
 # librocksdb7.8: for the compressors that it depends on, and for the earlier builds that an upgrade is tried from.
 # libcapnp and libtcmalloc: only for those builds.
+# curl: for the health check.
 RUN apt-get update -qq \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
       libcapnp-0.9.2 libcpp-httplib0.11 libcurl4 libfmt9 libprometheus-cpp-core1.0 librocksdb7.8 libsodium23 libspdlog1.10 libtcmalloc-minimal4 \
-      libtomlplusplus3 libxxhash0 libzmq5 libzstd1 $PACKAGES \
+      libtomlplusplus3 libxxhash0 libzmq5 libzstd1 libssl3 libcjose0 libjansson4 curl $PACKAGES \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/*.log \
  && useradd --system --uid 990 --home-dir /data --shell /usr/sbin/nologin homeport \
- && mkdir -p /data /etc/homeport && chown homeport: /data
-COPY docker/healthcheck.sh docker/init.sh docker/addresses.awk docker/node-addresses.awk \
-     /usr/share/homeport/
+ && mkdir -p /data/audit /etc/homeport && chown -R homeport: /data
+# certs.sh makes each key readable by one of these groups. etcd/Dockerfile also has etcd-member.
+RUN groupadd --system --gid 989 etcd-member && groupadd --system etcd-client \
+ && for region in sh hk ca; do \
+      for process in node node-1 node-2 node-3 replica-1 replica-2 replica-3 gateway; do \
+        groupadd --system $region-$process || exit 1; \
+      done; \
+    done
+COPY docker/healthcheck.sh docker/init.sh docker/certs.sh docker/addresses.awk \
+     docker/node-addresses.awk /usr/share/homeport/
 ENV HOMEPORT_CONFIG=/etc/homeport/cluster.toml
 USER homeport
 WORKDIR /data

@@ -16,6 +16,7 @@ x-etcd: &etcd
   image: homeport-etcd:latest
   restart: unless-stopped
   stop_grace_period: 15s
+  depends_on: {init: {condition: service_completed_successfully}}
 
 services:
   init:
@@ -23,7 +24,7 @@ services:
     user: root
     network_mode: none
     command: ["/usr/share/homeport/init.sh"]
-    environment: {HOMEPORT_NET: "$HOMEPORT_NET"}
+    environment: {HOMEPORT_NET: "$HOMEPORT_NET", HOMEPORT_SECURE: "$HOMEPORT_SECURE"}
     healthcheck: {disable: true}
     volumes:
       - config:/etc/homeport
@@ -59,6 +60,7 @@ services:
 
   sh:
     <<: *common
+    group_add: [sh-node, etcd-client]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "sh", "--role", "region"]
     depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.11.10:7101"}
@@ -71,6 +73,7 @@ services:
 
   sh-replica-1:
     <<: *common
+    group_add: [sh-replica-1]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "sh", "--role", "replica", "--replica", "1"]
     depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.11.11:7104"}
@@ -79,6 +82,7 @@ services:
 
   sh-replica-2:
     <<: *common
+    group_add: [sh-replica-2]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "sh", "--role", "replica", "--replica", "2"]
     depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.12.11:7106"}
@@ -87,6 +91,7 @@ services:
 
   sh-replica-3:
     <<: *common
+    group_add: [sh-replica-3]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "sh", "--role", "replica", "--replica", "3"]
     depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.13.11:7108"}
@@ -95,6 +100,7 @@ services:
 
   sh-gateway:
     <<: *common
+    group_add: [sh-gateway]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "sh", "--role", "gateway",
               "--gateway", "tcp://$HOMEPORT_NET.11.12:7200", "--api", "$HOMEPORT_NET.11.12:7201", "--http", "$HOMEPORT_NET.11.12:7202"]
     depends_on: {init: {condition: service_completed_successfully}}
@@ -104,6 +110,7 @@ services:
 
   hk:
     <<: *common
+    group_add: [hk-node, etcd-client]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "hk", "--role", "region"]
     depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.21.10:7110"}
@@ -116,6 +123,7 @@ services:
 
   hk-replica-1:
     <<: *common
+    group_add: [hk-replica-1]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "hk", "--role", "replica", "--replica", "1"]
     depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.21.11:7113"}
@@ -124,6 +132,7 @@ services:
 
   hk-replica-2:
     <<: *common
+    group_add: [hk-replica-2]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "hk", "--role", "replica", "--replica", "2"]
     depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.22.11:7115"}
@@ -132,6 +141,7 @@ services:
 
   hk-replica-3:
     <<: *common
+    group_add: [hk-replica-3]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "hk", "--role", "replica", "--replica", "3"]
     depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.23.11:7117"}
@@ -140,6 +150,7 @@ services:
 
   hk-gateway:
     <<: *common
+    group_add: [hk-gateway]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "hk", "--role", "gateway",
               "--gateway", "tcp://$HOMEPORT_NET.21.12:7200", "--api", "$HOMEPORT_NET.21.12:7201", "--http", "$HOMEPORT_NET.21.12:7202"]
     depends_on: {init: {condition: service_completed_successfully}}
@@ -149,6 +160,7 @@ services:
 
   ca:
     <<: *common
+    group_add: [ca-node, etcd-client]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "ca", "--role", "region"]
     depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.31.10:7119"}
@@ -161,6 +173,7 @@ services:
 
   ca-replica-1:
     <<: *common
+    group_add: [ca-replica-1]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "ca", "--role", "replica", "--replica", "1"]
     depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.31.11:7122"}
@@ -169,6 +182,7 @@ services:
 
   ca-replica-2:
     <<: *common
+    group_add: [ca-replica-2]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "ca", "--role", "replica", "--replica", "2"]
     depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.32.11:7124"}
@@ -177,6 +191,7 @@ services:
 
   ca-replica-3:
     <<: *common
+    group_add: [ca-replica-3]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "ca", "--role", "replica", "--replica", "3"]
     depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.33.11:7126"}
@@ -185,6 +200,7 @@ services:
 
   ca-gateway:
     <<: *common
+    group_add: [ca-gateway]
     command: ["homeportd", "--config", "/etc/homeport/cluster.toml", "--region", "ca", "--role", "gateway",
               "--gateway", "tcp://$HOMEPORT_NET.31.12:7200", "--api", "$HOMEPORT_NET.31.12:7201", "--http", "$HOMEPORT_NET.31.12:7202"]
     depends_on: {init: {condition: service_completed_successfully}}
@@ -194,33 +210,28 @@ services:
 
   etcd-1:
     <<: *etcd
-    command: ["etcd", "--name", "etcd-1", "--initial-cluster", "etcd-1=http://$HOMEPORT_NET.40.11:2380,etcd-2=http://$HOMEPORT_NET.40.12:2380,etcd-3=http://$HOMEPORT_NET.40.13:2380",
-              "--listen-peer-urls", "http://$HOMEPORT_NET.40.11:2380", "--initial-advertise-peer-urls", "http://$HOMEPORT_NET.40.11:2380",
-              "--listen-client-urls", "http://$HOMEPORT_NET.40.11:2379", "--advertise-client-urls", "http://$HOMEPORT_NET.40.11:2379"]
-    volumes: ["etcd-1:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.40", HOSTS: 11 12 13, MEMBER: 1}
+    volumes: ["config:/etc/homeport:ro", "etcd-1:/var/lib/etcd"]
     networks: {coordination: {ipv4_address: $HOMEPORT_NET.40.11}}
 
   etcd-2:
     <<: *etcd
-    command: ["etcd", "--name", "etcd-2", "--initial-cluster", "etcd-1=http://$HOMEPORT_NET.40.11:2380,etcd-2=http://$HOMEPORT_NET.40.12:2380,etcd-3=http://$HOMEPORT_NET.40.13:2380",
-              "--listen-peer-urls", "http://$HOMEPORT_NET.40.12:2380", "--initial-advertise-peer-urls", "http://$HOMEPORT_NET.40.12:2380",
-              "--listen-client-urls", "http://$HOMEPORT_NET.40.12:2379", "--advertise-client-urls", "http://$HOMEPORT_NET.40.12:2379"]
-    volumes: ["etcd-2:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.40", HOSTS: 11 12 13, MEMBER: 2}
+    volumes: ["config:/etc/homeport:ro", "etcd-2:/var/lib/etcd"]
     networks: {coordination: {ipv4_address: $HOMEPORT_NET.40.12}}
 
   etcd-3:
     <<: *etcd
-    command: ["etcd", "--name", "etcd-3", "--initial-cluster", "etcd-1=http://$HOMEPORT_NET.40.11:2380,etcd-2=http://$HOMEPORT_NET.40.12:2380,etcd-3=http://$HOMEPORT_NET.40.13:2380",
-              "--listen-peer-urls", "http://$HOMEPORT_NET.40.13:2380", "--initial-advertise-peer-urls", "http://$HOMEPORT_NET.40.13:2380",
-              "--listen-client-urls", "http://$HOMEPORT_NET.40.13:2379", "--advertise-client-urls", "http://$HOMEPORT_NET.40.13:2379"]
-    volumes: ["etcd-3:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.40", HOSTS: 11 12 13, MEMBER: 3}
+    volumes: ["config:/etc/homeport:ro", "etcd-3:/var/lib/etcd"]
     networks: {coordination: {ipv4_address: $HOMEPORT_NET.40.13}}
 
   prometheus:
     image: homeport-prometheus:latest
     restart: unless-stopped
+    depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_NET: "$HOMEPORT_NET", SCRAPE_CONFIG: daemons.yml}
-    volumes: ["prometheus:/var/lib/prometheus"]
+    volumes: ["config:/etc/homeport:ro", "prometheus:/var/lib/prometheus"]
     ports: ["127.0.0.1:$HOMEPORT_PROMETHEUS_PORT:9090"]
     networks:
       sh-a: {ipv4_address: $HOMEPORT_NET.11.3}

@@ -7,7 +7,10 @@
 # nodes also share the network of the global etcd, $HOMEPORT_NET.40.
 version: "3.8"
 
+# A container can read only those keys in this volume that belong to its `group_add`.
 x-config: &config config:/etc/homeport:ro
+# An anonymous volume keeps the audit log when a container is replaced.
+x-audit: &audit /data/audit
 
 x-homeport: &homeport
   image: homeport:latest
@@ -15,20 +18,12 @@ x-homeport: &homeport
   stop_grace_period: 15s
   depends_on: {init: {condition: service_completed_successfully}}
 
-# Member number MEMBER of the etcd whose members are SUBNET.13, SUBNET.23 and SUBNET.33.
+# etcd/start.sh explains the variables SUBNET, HOSTS and MEMBER.
 x-etcd: &etcd
   image: homeport-etcd:latest
   restart: unless-stopped
   stop_grace_period: 15s
-  command:
-    - sh
-    - -c
-    - >-
-      url=http://$$SUBNET.$${MEMBER}3;
-      exec etcd --name $$MEMBER --initial-cluster-token $$SUBNET --auto-compaction-retention 1h
-      --listen-peer-urls $$url:2380 --initial-advertise-peer-urls $$url:2380
-      --listen-client-urls $$url:2379 --advertise-client-urls $$url:2379 --initial-cluster
-      1=http://$$SUBNET.13:2380,2=http://$$SUBNET.23:2380,3=http://$$SUBNET.33:2380
+  depends_on: {init: {condition: service_completed_successfully}}
 
 services:
   # Node 1 of each region gets the directory that `homeport init` formats, and converts it. The
@@ -38,7 +33,7 @@ services:
     user: root
     network_mode: none
     command: ["/usr/share/homeport/init.sh", "--nodes"]
-    environment: {HOMEPORT_NET: "$HOMEPORT_NET"}
+    environment: {HOMEPORT_NET: "$HOMEPORT_NET", HOMEPORT_SECURE: "$HOMEPORT_SECURE"}
     healthcheck: {disable: true}
     volumes:
       - config:/etc/homeport
@@ -68,8 +63,9 @@ services:
   prometheus:
     image: homeport-prometheus:latest
     restart: unless-stopped
+    depends_on: {init: {condition: service_completed_successfully}}
     environment: {HOMEPORT_NET: "$HOMEPORT_NET"}
-    volumes: ["prometheus:/var/lib/prometheus"]
+    volumes: [*config, "prometheus:/var/lib/prometheus"]
     ports: ["127.0.0.1:$HOMEPORT_PROMETHEUS_PORT:9090"]
     networks:
       sh: {ipv4_address: $HOMEPORT_NET.1.3}
@@ -79,52 +75,56 @@ services:
   # The global coordination store.
   etcd-1:
     <<: *etcd
-    environment: {SUBNET: "$HOMEPORT_NET.40", MEMBER: 1}
-    volumes: ["etcd-1:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.40", HOSTS: 13 23 33, MEMBER: 1}
+    volumes: [*config, "etcd-1:/var/lib/etcd"]
     networks: {coordination: {ipv4_address: $HOMEPORT_NET.40.13}}
   etcd-2:
     <<: *etcd
-    environment: {SUBNET: "$HOMEPORT_NET.40", MEMBER: 2}
-    volumes: ["etcd-2:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.40", HOSTS: 13 23 33, MEMBER: 2}
+    volumes: [*config, "etcd-2:/var/lib/etcd"]
     networks: {coordination: {ipv4_address: $HOMEPORT_NET.40.23}}
   etcd-3:
     <<: *etcd
-    environment: {SUBNET: "$HOMEPORT_NET.40", MEMBER: 3}
-    volumes: ["etcd-3:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.40", HOSTS: 13 23 33, MEMBER: 3}
+    volumes: [*config, "etcd-3:/var/lib/etcd"]
     networks: {coordination: {ipv4_address: $HOMEPORT_NET.40.33}}
 
   # Zone a of sh.
   sh-node-1:
     <<: *homeport
+    group_add: [sh-node-1, etcd-client]
     command: homeportd --region sh --role node --node 1
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.11:7101"}
-    volumes: [*config, "sh-node-1:/data/sh"]
+    volumes: [*config, *audit, "sh-node-1:/data/sh"]
     networks:
       sh: {ipv4_address: $HOMEPORT_NET.1.11}
       coordination: {ipv4_address: $HOMEPORT_NET.40.111}
   sh-replica-1:
     <<: *homeport
+    group_add: [sh-replica-1]
     command: homeportd --region sh --role replica --replica 1
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.12:7104"}
-    volumes: [*config, "sh-replica-1:/data/sh/replica-1"]
+    volumes: [*config, *audit, "sh-replica-1:/data/sh/replica-1"]
     networks: {sh: {ipv4_address: $HOMEPORT_NET.1.12}}
   sh-etcd-1:
     <<: *etcd
-    environment: {SUBNET: "$HOMEPORT_NET.1", MEMBER: 1}
-    volumes: ["sh-etcd-1:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.1", HOSTS: 13 23 33, MEMBER: 1}
+    volumes: [*config, "sh-etcd-1:/var/lib/etcd"]
     networks: {sh: {ipv4_address: $HOMEPORT_NET.1.13}}
   sh-gateway:
     <<: *homeport
+    group_add: [sh-gateway]
     command: >-
       homeportd --region sh --role gateway --gateway tcp://$HOMEPORT_NET.1.14:7200
       --api $HOMEPORT_NET.1.14:7201 --http $HOMEPORT_NET.1.14:7202
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.14:7202"}
-    volumes: [*config]
+    volumes: [*config, *audit]
     networks: {sh: {ipv4_address: $HOMEPORT_NET.1.14}}
 
   # Zone b of sh.
   sh-node-2:
     <<: *homeport
+    group_add: [sh-node-2, etcd-client]
     command: homeportd --region sh --role node --node 2
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.21:7101"}
     volumes: [*config, "sh-node-2:/data"]
@@ -133,19 +133,21 @@ services:
       coordination: {ipv4_address: $HOMEPORT_NET.40.112}
   sh-replica-2:
     <<: *homeport
+    group_add: [sh-replica-2]
     command: homeportd --region sh --role replica --replica 2
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.22:7104"}
-    volumes: [*config, "sh-replica-2:/data/sh/replica-2"]
+    volumes: [*config, *audit, "sh-replica-2:/data/sh/replica-2"]
     networks: {sh: {ipv4_address: $HOMEPORT_NET.1.22}}
   sh-etcd-2:
     <<: *etcd
-    environment: {SUBNET: "$HOMEPORT_NET.1", MEMBER: 2}
-    volumes: ["sh-etcd-2:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.1", HOSTS: 13 23 33, MEMBER: 2}
+    volumes: [*config, "sh-etcd-2:/var/lib/etcd"]
     networks: {sh: {ipv4_address: $HOMEPORT_NET.1.23}}
 
   # Zone c of sh.
   sh-node-3:
     <<: *homeport
+    group_add: [sh-node-3, etcd-client]
     command: homeportd --region sh --role node --node 3
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.31:7101"}
     volumes: [*config, "sh-node-3:/data"]
@@ -154,48 +156,53 @@ services:
       coordination: {ipv4_address: $HOMEPORT_NET.40.113}
   sh-replica-3:
     <<: *homeport
+    group_add: [sh-replica-3]
     command: homeportd --region sh --role replica --replica 3
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.1.32:7104"}
-    volumes: [*config, "sh-replica-3:/data/sh/replica-3"]
+    volumes: [*config, *audit, "sh-replica-3:/data/sh/replica-3"]
     networks: {sh: {ipv4_address: $HOMEPORT_NET.1.32}}
   sh-etcd-3:
     <<: *etcd
-    environment: {SUBNET: "$HOMEPORT_NET.1", MEMBER: 3}
-    volumes: ["sh-etcd-3:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.1", HOSTS: 13 23 33, MEMBER: 3}
+    volumes: [*config, "sh-etcd-3:/var/lib/etcd"]
     networks: {sh: {ipv4_address: $HOMEPORT_NET.1.33}}
 
   # Zone a of hk.
   hk-node-1:
     <<: *homeport
+    group_add: [hk-node-1, etcd-client]
     command: homeportd --region hk --role node --node 1
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.11:7101"}
-    volumes: [*config, "hk-node-1:/data/hk"]
+    volumes: [*config, *audit, "hk-node-1:/data/hk"]
     networks:
       hk: {ipv4_address: $HOMEPORT_NET.2.11}
       coordination: {ipv4_address: $HOMEPORT_NET.40.121}
   hk-replica-1:
     <<: *homeport
+    group_add: [hk-replica-1]
     command: homeportd --region hk --role replica --replica 1
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.12:7104"}
-    volumes: [*config, "hk-replica-1:/data/hk/replica-1"]
+    volumes: [*config, *audit, "hk-replica-1:/data/hk/replica-1"]
     networks: {hk: {ipv4_address: $HOMEPORT_NET.2.12}}
   hk-etcd-1:
     <<: *etcd
-    environment: {SUBNET: "$HOMEPORT_NET.2", MEMBER: 1}
-    volumes: ["hk-etcd-1:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.2", HOSTS: 13 23 33, MEMBER: 1}
+    volumes: [*config, "hk-etcd-1:/var/lib/etcd"]
     networks: {hk: {ipv4_address: $HOMEPORT_NET.2.13}}
   hk-gateway:
     <<: *homeport
+    group_add: [hk-gateway]
     command: >-
       homeportd --region hk --role gateway --gateway tcp://$HOMEPORT_NET.2.14:7200
       --api $HOMEPORT_NET.2.14:7201 --http $HOMEPORT_NET.2.14:7202
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.14:7202"}
-    volumes: [*config]
+    volumes: [*config, *audit]
     networks: {hk: {ipv4_address: $HOMEPORT_NET.2.14}}
 
   # Zone b of hk.
   hk-node-2:
     <<: *homeport
+    group_add: [hk-node-2, etcd-client]
     command: homeportd --region hk --role node --node 2
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.21:7101"}
     volumes: [*config, "hk-node-2:/data"]
@@ -204,19 +211,21 @@ services:
       coordination: {ipv4_address: $HOMEPORT_NET.40.122}
   hk-replica-2:
     <<: *homeport
+    group_add: [hk-replica-2]
     command: homeportd --region hk --role replica --replica 2
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.22:7104"}
-    volumes: [*config, "hk-replica-2:/data/hk/replica-2"]
+    volumes: [*config, *audit, "hk-replica-2:/data/hk/replica-2"]
     networks: {hk: {ipv4_address: $HOMEPORT_NET.2.22}}
   hk-etcd-2:
     <<: *etcd
-    environment: {SUBNET: "$HOMEPORT_NET.2", MEMBER: 2}
-    volumes: ["hk-etcd-2:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.2", HOSTS: 13 23 33, MEMBER: 2}
+    volumes: [*config, "hk-etcd-2:/var/lib/etcd"]
     networks: {hk: {ipv4_address: $HOMEPORT_NET.2.23}}
 
   # Zone c of hk.
   hk-node-3:
     <<: *homeport
+    group_add: [hk-node-3, etcd-client]
     command: homeportd --region hk --role node --node 3
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.31:7101"}
     volumes: [*config, "hk-node-3:/data"]
@@ -225,48 +234,53 @@ services:
       coordination: {ipv4_address: $HOMEPORT_NET.40.123}
   hk-replica-3:
     <<: *homeport
+    group_add: [hk-replica-3]
     command: homeportd --region hk --role replica --replica 3
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.2.32:7104"}
-    volumes: [*config, "hk-replica-3:/data/hk/replica-3"]
+    volumes: [*config, *audit, "hk-replica-3:/data/hk/replica-3"]
     networks: {hk: {ipv4_address: $HOMEPORT_NET.2.32}}
   hk-etcd-3:
     <<: *etcd
-    environment: {SUBNET: "$HOMEPORT_NET.2", MEMBER: 3}
-    volumes: ["hk-etcd-3:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.2", HOSTS: 13 23 33, MEMBER: 3}
+    volumes: [*config, "hk-etcd-3:/var/lib/etcd"]
     networks: {hk: {ipv4_address: $HOMEPORT_NET.2.33}}
 
   # Zone a of ca.
   ca-node-1:
     <<: *homeport
+    group_add: [ca-node-1, etcd-client]
     command: homeportd --region ca --role node --node 1
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.11:7101"}
-    volumes: [*config, "ca-node-1:/data/ca"]
+    volumes: [*config, *audit, "ca-node-1:/data/ca"]
     networks:
       ca: {ipv4_address: $HOMEPORT_NET.3.11}
       coordination: {ipv4_address: $HOMEPORT_NET.40.131}
   ca-replica-1:
     <<: *homeport
+    group_add: [ca-replica-1]
     command: homeportd --region ca --role replica --replica 1
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.12:7104"}
-    volumes: [*config, "ca-replica-1:/data/ca/replica-1"]
+    volumes: [*config, *audit, "ca-replica-1:/data/ca/replica-1"]
     networks: {ca: {ipv4_address: $HOMEPORT_NET.3.12}}
   ca-etcd-1:
     <<: *etcd
-    environment: {SUBNET: "$HOMEPORT_NET.3", MEMBER: 1}
-    volumes: ["ca-etcd-1:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.3", HOSTS: 13 23 33, MEMBER: 1}
+    volumes: [*config, "ca-etcd-1:/var/lib/etcd"]
     networks: {ca: {ipv4_address: $HOMEPORT_NET.3.13}}
   ca-gateway:
     <<: *homeport
+    group_add: [ca-gateway]
     command: >-
       homeportd --region ca --role gateway --gateway tcp://$HOMEPORT_NET.3.14:7200
       --api $HOMEPORT_NET.3.14:7201 --http $HOMEPORT_NET.3.14:7202
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.14:7202"}
-    volumes: [*config]
+    volumes: [*config, *audit]
     networks: {ca: {ipv4_address: $HOMEPORT_NET.3.14}}
 
   # Zone b of ca.
   ca-node-2:
     <<: *homeport
+    group_add: [ca-node-2, etcd-client]
     command: homeportd --region ca --role node --node 2
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.21:7101"}
     volumes: [*config, "ca-node-2:/data"]
@@ -275,19 +289,21 @@ services:
       coordination: {ipv4_address: $HOMEPORT_NET.40.132}
   ca-replica-2:
     <<: *homeport
+    group_add: [ca-replica-2]
     command: homeportd --region ca --role replica --replica 2
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.22:7104"}
-    volumes: [*config, "ca-replica-2:/data/ca/replica-2"]
+    volumes: [*config, *audit, "ca-replica-2:/data/ca/replica-2"]
     networks: {ca: {ipv4_address: $HOMEPORT_NET.3.22}}
   ca-etcd-2:
     <<: *etcd
-    environment: {SUBNET: "$HOMEPORT_NET.3", MEMBER: 2}
-    volumes: ["ca-etcd-2:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.3", HOSTS: 13 23 33, MEMBER: 2}
+    volumes: [*config, "ca-etcd-2:/var/lib/etcd"]
     networks: {ca: {ipv4_address: $HOMEPORT_NET.3.23}}
 
   # Zone c of ca.
   ca-node-3:
     <<: *homeport
+    group_add: [ca-node-3, etcd-client]
     command: homeportd --region ca --role node --node 3
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.31:7101"}
     volumes: [*config, "ca-node-3:/data"]
@@ -296,14 +312,15 @@ services:
       coordination: {ipv4_address: $HOMEPORT_NET.40.133}
   ca-replica-3:
     <<: *homeport
+    group_add: [ca-replica-3]
     command: homeportd --region ca --role replica --replica 3
     environment: {HOMEPORT_HTTP: "$HOMEPORT_NET.3.32:7104"}
-    volumes: [*config, "ca-replica-3:/data/ca/replica-3"]
+    volumes: [*config, *audit, "ca-replica-3:/data/ca/replica-3"]
     networks: {ca: {ipv4_address: $HOMEPORT_NET.3.32}}
   ca-etcd-3:
     <<: *etcd
-    environment: {SUBNET: "$HOMEPORT_NET.3", MEMBER: 3}
-    volumes: ["ca-etcd-3:/var/lib/etcd"]
+    environment: {SUBNET: "$HOMEPORT_NET.3", HOSTS: 13 23 33, MEMBER: 3}
+    volumes: [*config, "ca-etcd-3:/var/lib/etcd"]
     networks: {ca: {ipv4_address: $HOMEPORT_NET.3.33}}
 
 networks:

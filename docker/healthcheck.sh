@@ -2,7 +2,7 @@
 # Asks the process of this container for /healthz at HOMEPORT_HTTP (host:port); none has nothing to be asked.
 set -eu
 [ -n "${HOMEPORT_HTTP:-}" ] || exit 0
-exec 3<>"/dev/tcp/${HOMEPORT_HTTP%:*}/${HOMEPORT_HTTP#*:}"
-printf 'GET /healthz HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n' "$HOMEPORT_HTTP" >&3
-read -r _ code _ <&3
-[ "$code" = 200 ]
+scheme=http
+if grep -qsE '^ *tls *= *.(prefer|require)' "$HOMEPORT_CONFIG"; then scheme=https; fi
+# The request carries no secret and goes to this container, so the certificate need not be checked.
+exec curl --silent --show-error --fail --insecure --noproxy '*' "$scheme://$HOMEPORT_HTTP/healthz"

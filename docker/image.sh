@@ -2,7 +2,7 @@
 # Makes the images homeport:latest, homeport-prometheus:latest and homeport-etcd:latest with the engine of DOCKER_HOST.
 #
 #   docker/image.sh             compiles inside
-#   docker/image.sh --prebuilt  takes build/bin, as a Debian 12 machine has built it
+#   docker/image.sh --prebuilt  takes build/bin or $HOMEPORT_BIN, as a Debian 12 machine has built it
 #
 # And what only scenarios use, once there are those:
 #
@@ -49,8 +49,10 @@ labels="--label org.opencontainers.image.title=homeport --label org.opencontaine
 build --build-arg PACKAGES --target base -t homeport-base -f docker/Dockerfile .
 # shellcheck disable=SC2086  # a list of words
 if [ "${1:-}" = --prebuilt ]; then
-  strip_programs build/bin build/docker
-  build $labels -t homeport:latest -t "homeport:$version" -f docker/prebuilt/Dockerfile build/docker
+  work=$(mktemp -d)
+  trap 'rm -rf "$work"' EXIT
+  strip_programs "${HOMEPORT_BIN:-build/bin}" "$work"
+  build $labels -t homeport:latest -t "homeport:$version" -f docker/prebuilt/Dockerfile "$work"
 else
   echo "image.sh: compiling inside, which takes several minutes on two processors" >&2
   build --build-arg PACKAGES $labels --target runtime -t homeport:latest -t "homeport:$version" -f docker/Dockerfile .
