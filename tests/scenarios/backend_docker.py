@@ -20,6 +20,8 @@ DOCKER = os.path.join(os.path.dirname(__file__), "..", "..", "docker")
 NET = "10.78"  # a cluster of `make docker-up` may be there, too, in 10.77, and its Prometheus at its port: ours takes any
 COORDINATOR = ("etcd-1", "etcd-2", "etcd-3")
 CONFIG = f"config:{overlay.CONFIG}"
+ETCD_ACCESS = {"ca_file": "etcd/ca.crt", "cert_file": "etcd/client.crt",
+               "key_file": "etcd/client.key"}
 
 
 def elsewhere(text):
@@ -46,7 +48,8 @@ class DockerBackend(backend_process.ProcessBackend):
         with open(path, "w") as file:
             json.dump(self.overlay, file, indent=1)
         done = subprocess.run([*tool, "-p", self.project, "-f", os.path.join(DOCKER, self.compose_file), "-f", path, *args], capture_output=True, timeout=600,
-                              env=os.environ | {"HOMEPORT_NET": NET, "HOMEPORT_PROMETHEUS_PORT": ""})
+                              env=os.environ | {"HOMEPORT_NET": NET, "HOMEPORT_PROMETHEUS_PORT": "",
+                                                "HOMEPORT_SECURE": "yes" if self.scenario.secure else "no"})
         if check and done.returncode != 0:
             raise AssertionError(f"docker-compose {' '.join(args)}: {done.stderr.decode()[-2000:]}")
         return done.stdout
@@ -78,6 +81,11 @@ class DockerBackend(backend_process.ProcessBackend):
             file.write(self.docker("exec", "-u", "root", self.containers["wan"], "cat", f"{overlay.CONFIG}/cluster.toml"))
         with open(self.config, "rb") as file:
             self.regions = {region["name"]: region for region in tomllib.load(file)["region"]}
+        if self.scenario.secure:
+            for directory in ("certs", "etcd"):
+                source = f"{self.containers['wan']}:{overlay.CONFIG}/{directory}"
+                self.docker("cp", source, self.data)
+        self.open_access()
         control = re.search(rb'control = "[^"]+:(\d+)"', self.docker("exec", self.containers["wan"], "cat", f"{overlay.CONFIG}/wan.toml"))
         emulator, gateway = ("1.2", "{}.14") if self.scenario.nodes else ("11.2", "{}1.12")
         self.wan = wan.Wan(f"{NET}.{emulator}:{control[1].decode()}")
@@ -111,6 +119,24 @@ class DockerBackend(backend_process.ProcessBackend):
         volumes = self.docker("volume", "ls", "-q", "--filter", ours).decode().split()
         if volumes:
             self.docker("volume", "rm", *volumes)
+
+    # ---- certificates and tokens
+
+    def run_with_clock(self, offset: int, command: list[str]) -> str:
+        return self.docker("run", "--rm", "-u", "root", "--network", "none",
+                           "-v", f"{self.project}_{CONFIG}:ro", "-e", f"FAKETIME={offset:+d}",
+                           "-e", f"LD_PRELOAD={overlay.FAKETIME}", overlay.TEST_IMAGE,
+                           "homeport", *command).decode()
+
+    def issue_certificates(self, role: str, region: str, addresses: dict[str, str]) -> None:
+        """Issues a certificate for each {name: HOST:PORT}, and then all others that are missing."""
+        if not self.scenario.secure:
+            return
+        as_root = ["exec", "-u", "root", self.containers["wan"]]
+        for name, address in addresses.items():
+            self.docker(*as_root, "homeport", "cert", "issue", name, "--role", role,
+                        "--region", region, "--host", address.split(":")[0])
+        self.docker(*as_root, "/usr/share/homeport/certs.sh", "create")
 
     # ---- processes
 
@@ -167,7 +193,9 @@ class DockerBackend(backend_process.ProcessBackend):
         """
         subnet = self.regions[region]["http"].rsplit(".", 1)[0]
         etcd_hosts = [f"{subnet}.{last}" for last in (41, 42, 43)]
-        store = {"kind": "etcd", "endpoints": [f"http://{host}:2379" for host in etcd_hosts]}
+        scheme, files = ("https", ETCD_ACCESS) if self.scenario.secure else ("http", {})
+        store = {"kind": "etcd", "endpoints": [f"{scheme}://{host}:2379" for host in etcd_hosts],
+                 **files}
         # overlay.networks derives from these an address that is free in the coordination network.
         others = [{"gateway": f"tcp://{host}:7100", "http": f"{host}:7101", "api": f"{host}:7102"}
                   for host in (f"{subnet}.18", f"{subnet}.22")]
@@ -178,6 +206,7 @@ class DockerBackend(backend_process.ProcessBackend):
                                     lambda via: f"{via.rsplit(':', 1)[0]}:{next(ports)}")
         self.write_config("cluster.toml", text)
         hosts = [node["http"] for node in self.regions[region]["node"]]
+        self.issue_certificates("node", region, dict(zip(nodes.names(region), hosts)))
         overlay.add_nodes(self.overlay, region, hosts, etcd_hosts)
         self.compose("up", "-d", *nodes.etcd_members(region))
         self.terminate(region)
@@ -204,7 +233,7 @@ class DockerBackend(backend_process.ProcessBackend):
         volumes = ["-v", f"{self.project}_{name}:{directory}", "-v", f"{self.project}_{CONFIG}:ro"]
         self.docker("run", "--rm", *volumes, overlay.IMAGE, "sh", "-c", f"rm -r {directory}/*")
         first = self.docker("run", "-d", "--rm", *volumes, "--network", f"{self.project}_{network}", "--ip", address.split(":")[0],
-                            overlay.IMAGE, *self.command(name, "--replace")).decode().strip()
+                            "--group-add", name, overlay.IMAGE, *self.command(name, "--replace")).decode().strip()
         c.wait_for(f"{name} has begun anew", lambda: self.answers(address, "/healthz"), 30)
         self.docker("kill", first)
         self.start_again(name)
@@ -251,6 +280,8 @@ class DockerBackend(backend_process.ProcessBackend):
         self.docker("rm", "-f", *(self.containers[name] for name in dead))
         self.down.difference_update(dead)
         regions = {one["name"]: one for one in tomllib.loads(text)["region"]}
+        gateway = {f"{regions[region]['directory']}-gateway": self.gateway_apis[f"{region}-gateway"]}
+        self.issue_certificates("gateway", region, gateway)
         services = overlay.add_lives(self.overlay, (regions[region], regions[former]), region, source)
         self.former.append(former)
         self.regions = {name: one for name, one in regions.items() if name not in self.former}

@@ -1,7 +1,6 @@
 """The cluster as processes of this machine, each started, killed and stopped by its name: sh, sh-replica-1, wan,
 coordinator, and in a region with nodes sh-node-1 and sh-store."""
 
-import http.client
 import json
 import os
 import re
@@ -12,9 +11,9 @@ import subprocess
 import threading
 import time
 import tomllib
-import urllib.request
 from collections.abc import Callable
 
+import access
 import cluster as c
 import disks
 import next_life
@@ -24,6 +23,7 @@ from scenario import REGIONS
 
 DISK_MIB = 600  # of a replica whose disk is to become full
 STOP_SECONDS = 15  # A process must exit this soon after SIGTERM.
+TOKEN_SECONDS = 7 * 24 * 3600  # No token expires during a run, whatever the clocks say.
 FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
 
 
@@ -63,12 +63,15 @@ class ProcessBackend:
         self.stopping = threading.Event()
         self.watcher = threading.Thread(target=self.watch, daemon=True)
         self.mounts = []
+        self.access = access.Access()
 
     # ---- life
 
     def start(self):
         os.makedirs(self.logs)
         shape = ["--nodes", str(self.scenario.nodes)] if self.scenario.nodes else []
+        if self.scenario.secure:
+            shape.append("--secure")
         made = subprocess.run([f"{self.old_bin}/homeport", "init", "--data", self.data, "--wan",
                                *shape], capture_output=True, timeout=60)
         c.check(made.returncode == 0, f"homeport init: {made.stderr.decode()}")
@@ -80,6 +83,7 @@ class ProcessBackend:
         with open(self.config, "rb") as file:
             self.regions = {region["name"]: region for region in tomllib.load(file)["region"]}
         self.wan = wan.of(self)
+        self.open_access()
         for fault in self.scenario.faults:
             if fault.do == "fill_disk":
                 for name in fault.target:
@@ -142,6 +146,35 @@ class ProcessBackend:
 
     def remove_data(self):
         shutil.rmtree(self.data, ignore_errors=True)
+
+    # ---- certificates and tokens
+
+    def open_access(self) -> None:
+        """Makes the runner trust a secure cluster's CA, and gives it a service token."""
+        if self.scenario.secure:
+            self.access = access.Access(f"{self.data}/certs/ca.crt", self.token("--service"))
+
+    def token(self, *holder: str) -> str:
+        """Returns a token for these options of `homeport token`, or "" in a plain cluster."""
+        if not self.scenario.secure:
+            return ""
+        # A region refuses a token from its future, so the issuer has the earliest clock of the run.
+        offset = min([0, *(int(fault.command.split()[1]) for fault in self.scenario.faults
+                           if fault.do == "clock")])
+        command = ["token", *holder, "--ttl", str(TOKEN_SECONDS)]
+        return (self.run_with_clock(offset, command) if offset else self.must(*command)).strip()
+
+    def run_with_clock(self, offset: int, command: list[str]) -> str:
+        """Returns the output of a `homeport` command whose clock is wrong by `offset` seconds."""
+        return subprocess.run(
+            [f"{self.bin}/homeport", *command, "--config", self.config], stdout=subprocess.PIPE,
+            env=os.environ | {"LD_PRELOAD": FAKETIME, "FAKETIME": f"{offset:+d}"},
+            text=True, timeout=60, check=True).stdout
+
+    def create_certificates(self) -> None:
+        """Issues the certificates of the processes that were added to cluster.toml."""
+        if self.scenario.secure:
+            self.must("cert", "create")
 
     # ---- processes
 
@@ -260,6 +293,7 @@ class ProcessBackend:
         others = [{"gateway": f"tcp://{next(free)}", "http": next(free), "api": next(free)}
                   for _ in nodes.NUMBERS[1:]]
         self.configure_nodes(text, region, store, others, lambda _: f"tcp://{next(free)}")
+        self.create_certificates()
         self.upgraded.update([f"{region}-store", *nodes.names(region)])
         with self.lock:
             self.launch(f"{region}-store", "--new")
@@ -309,6 +343,7 @@ class ProcessBackend:
             text, former = next_life.begin(file.read(), region, elsewhere)
         with open(self.config, "w") as file:
             file.write(text)
+        self.create_certificates()
         made = self.homeport("region", "make", region, "--from", source)
         c.check(made.returncode == 0, made.stderr)
         self.former.append(former)
@@ -402,18 +437,20 @@ class ProcessBackend:
                 addresses[f"{name}-replica-{number}"] = replica["http"]
         return addresses
 
-    @staticmethod
-    def answers(address, path):
-        try:
-            return urllib.request.urlopen(f"http://{address}{path}", timeout=2).read().decode()
-        except (OSError, http.client.HTTPException):  # it died in the middle of a word
-            return None
+    def answers(self, address, path):
+        return self.access.page(address, path)
 
     def run_program(self, program, *args, timeout=300):
         return subprocess.run([f"{self.bin}/{program}", *args], capture_output=True, timeout=timeout)
 
     def homeport(self, *args, timeout=300):
         return self.run_program("homeport", *args, "--config", self.config, timeout=timeout)
+
+    def must(self, *args: str) -> str:
+        """Returns the output of a `homeport` command, and raises AssertionError if it fails."""
+        done = self.homeport(*args)
+        c.check(done.returncode == 0, f"homeport {' '.join(args)}: {done.stderr.decode()}")
+        return done.stdout.decode()
 
     def collect_logs(self):
         """They are there already."""

@@ -11,8 +11,6 @@ import string
 import threading
 import time
 
-import api
-
 # In which a compressor finds nothing, or the lines would carry next to nothing.
 NOISE = "".join(random.Random(1).choices(string.ascii_letters + string.digits + "-_", k=1 << 20))
 TABLE = "notes"
@@ -49,7 +47,7 @@ class Op:
 class Client(threading.Thread):
     """One user: one message after the other, each until it is acknowledged, under one id."""
 
-    def __init__(self, load, region, name, user, seed, number=0):
+    def __init__(self, load, region, name, user, seed, number=0, token=""):
         super().__init__(daemon=True)
         self.load = load
         self.born = region
@@ -57,6 +55,7 @@ class Client(threading.Thread):
         self.at = region  # where it is connected: elsewhere while its home does not answer
         self.name = name
         self.user = user
+        self.token = token
         self.epoch = [0, 0]  # of the home, the highest that was told
         self.chance = random.Random(seed)
         self.lines = load.chat[number % len(load.chat)] if load else []  # it says what one person said
@@ -122,7 +121,8 @@ class Client(threading.Thread):
         try:
             if self.connection is None:
                 doors = self.load.backend.doors(self.at)
-                self.connection = api.Api(doors[self.door % len(doors)], timeout=ANSWER_SECONDS, forward=False)
+                self.connection = self.load.backend.access.gateway(
+                    doors[self.door % len(doors)], self.token, ANSWER_SECONDS, forward=False)
             status, answer = self.connection.request(method, path, body)
         except (OSError, http.client.HTTPException):
             self.try_next_door()
@@ -171,13 +171,15 @@ class Load:
         self.stop = threading.Event()
         self.began = self.ended = None
         self.give_up = float("inf")
-        self.users = [(region, api.create(backend.api(region), "user", f"user-{region}-{number}"), f"user-{region}-{number}")
+        create = backend.access.create
+        self.users = [(region, create(backend.api(region), "user", f"user-{region}-{number}"), f"user-{region}-{number}")
                       for region in regions for number in range(scenario.users)]
-        self.group = api.create(backend.api(regions[-1]), "group", "all")
-        home = api.Api(backend.api(regions[-1]))
+        self.group = create(backend.api(regions[-1]), "group", "all")
+        home = backend.access.gateway(backend.api(regions[-1]))
         for _, user, _ in self.users:
             home.must("POST", f"/v1/groups/{self.group}/join", {"user": user})
-        self.clients = [Client(self, region, name, user, f"{seed}-{user}", number)
+        self.clients = [Client(self, region, name, user, f"{seed}-{user}", number,
+                               backend.token("--user", user))
                         for number, (region, user, name) in enumerate(self.users)]
 
     def clients_count(self):

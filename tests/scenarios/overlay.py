@@ -7,6 +7,7 @@ import nodes
 IMAGE = "homeport:latest"
 TEST_IMAGE = "homeport-test:latest"  # the same, and libfaketime
 OLD_IMAGE = "homeport-old:latest"  # of another build, with which an upgrade begins
+FAKETIME = "/usr/lib/libfaketimeMT.so.1"  # in TEST_IMAGE
 DISKS = "disks"  # the service that holds small disks
 CONFIG = "/etc/homeport"
 DISK_MIB = 600  # of a replica whose disk is to become full
@@ -29,7 +30,7 @@ def of(scenario, regions, is_upgrade=False):
         services.setdefault("init", {})["image"] = OLD_IMAGE  # it knows which keys the old build understands
     for region in {fault.command.split()[0] for fault in scenario.faults if fault.do == "clock"}:
         # Without that file it has the right time.
-        clock = {"LD_PRELOAD": "/usr/lib/libfaketimeMT.so.1", "FAKETIME_TIMESTAMP_FILE": f"{CONFIG}/clock-{region}", "FAKETIME_NO_CACHE": "1",
+        clock = {"LD_PRELOAD": FAKETIME, "FAKETIME_TIMESTAMP_FILE": f"{CONFIG}/clock-{region}", "FAKETIME_NO_CACHE": "1",
                  "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
         services |= {name: {"image": TEST_IMAGE, "environment": clock} for name in processes(region, scenario.nodes)}
     add_small_disks(overlay, sorted({name for fault in scenario.faults if fault.do == "fill_disk" for name in fault.target}))
@@ -69,6 +70,7 @@ def add_lives(overlay, lives, home, source):
             door = life["replica"][int(number) - 1] if part else life
             overlay["services"][name] = {
                 "image": IMAGE, "restart": "unless-stopped", "environment": {"HOMEPORT_HTTP": door["http"]},
+                "group_add": [home + part] if part else [f"{home}-node", "etcd-client"],
                 "command": ["homeportd", "--config", f"{CONFIG}/cluster.toml", "--region", life["name"], *role],
                 "volumes": [f"config:{CONFIG}:ro", f"{volume}{part}:/data/{volume}{path}"],
                 "networks": networks(home, door["http"].split(":")[0], number)}
@@ -91,23 +93,21 @@ def add_nodes(overlay: dict, region: str, hosts: list[str], etcd_hosts: list[str
 
     `hosts` has the `http` address of each node. Node 1 takes the daemon's volume.
     """
-    peers = ",".join(f"{name}=http://{host}:2380"
-                     for name, host in zip(nodes.etcd_members(region), etcd_hosts))
-    for name, host in zip(nodes.etcd_members(region), etcd_hosts):
-        peer, client = f"http://{host}:2380", f"http://{host}:2379"
+    members = {"SUBNET": etcd_hosts[0].rpartition(".")[0],
+               "HOSTS": " ".join(host.rpartition(".")[2] for host in etcd_hosts)}
+    for number, name, host in zip(nodes.NUMBERS, nodes.etcd_members(region), etcd_hosts):
         overlay["volumes"][name] = {}
         overlay["services"][name] = {
             "image": "homeport-etcd:latest", "restart": "unless-stopped",
-            "command": ["etcd", "--name", name, "--initial-cluster", peers,
-                        "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-                        "--listen-client-urls", client, "--advertise-client-urls", client],
-            "volumes": [f"{name}:/var/lib/etcd"],
+            "environment": members | {"MEMBER": number},
+            "volumes": [f"config:{CONFIG}:ro", f"{name}:/var/lib/etcd"],
             "networks": {f"{region}-a": {"ipv4_address": host}}}
     for number, name, http in zip(nodes.NUMBERS, nodes.names(region), hosts):
         if number > 1:
             overlay["volumes"][name] = {}
         overlay["services"][name] = {
             "image": IMAGE, "restart": "unless-stopped", "environment": {"HOMEPORT_HTTP": http},
+            "group_add": [name, "etcd-client"],
             "command": ["homeportd", "--region", region, "--role", "node", "--node", str(number)],
             "volumes": [f"config:{CONFIG}:ro",
                         f"{name}:/data" if number > 1 else f"{region}:/data/{region}"],

@@ -5,7 +5,8 @@ doubled or out of order anywhere. README.md.
     run.py docker/scenarios/region_cut_off.toml ...      each in turn
     run.py --off NAME FILE                               with a protection switched off: the run must fail, and say why
     run.py --seed 7 --seconds 60                         a random mix of faults
-    run.py --backend docker ...                          in containers
+    run.py --backend docker ...                          in containers, with TLS and tokens unless --plain
+    run.py --secure ...                                  as processes with TLS and tokens
     run.py --upgrade-from DIR docker/scenarios/rolling_restart.toml
                                                          what is started again is of this build, all else of the one in DIR
 """
@@ -260,6 +261,7 @@ class Run:
                   ("lag, entries", {pair: [(x["at"], x["lag"][pair]) for x in samples if pair in x["lag"]]
                                     for pair in pairs})]
         report.write(self.folder, {"scenario": self.scenario.name, "what": self.scenario.what, "seed": self.seed,
+                                   "secure": self.scenario.secure,
                                    "backend": self.backend.name, "commit": commit.stdout.strip(), "ok": not self.findings,
                                    "seconds": end, "findings": self.findings, "figures": figures, "timeline": self.timeline},
                      series, [(fault.at, str(fault)) for fault in self.scenario.faults])
@@ -275,6 +277,22 @@ def keep_metrics(backend, folder):
 
 def kind_of(scenario, options):
     return "process" if "process" in scenario.needs else options.backend
+
+
+def knows_tls(programs: str) -> bool:
+    """Returns whether the programs in that directory can run a secure cluster."""
+    usage = subprocess.run([f"{programs}/homeport", "init", "--help"], capture_output=True,
+                           timeout=60)
+    return b"--secure" in usage.stdout + usage.stderr
+
+
+def is_secure(options: argparse.Namespace) -> bool:
+    """Returns whether the clusters of this run require TLS and tokens."""
+    if options.secure or options.plain:
+        return options.secure
+    if options.backend != "docker":
+        return False
+    return not options.upgrade_from or knows_tls(options.upgrade_from)
 
 
 def why_not(scenario, options):
@@ -306,7 +324,8 @@ def run_one(scenario, options):
     root = tempfile.mkdtemp(prefix="homeport-scenario-", dir=os.environ.get("HOMEPORT_TMP"))
     more = {"upgrade_from": options.upgrade_from} if options.upgrade_from else {}
     backend = BACKENDS[kind](root, scenario, **more)
-    print(f"== {scenario.name}, {AS[kind]}: {scenario.what}", flush=True)
+    security = "secure" if scenario.secure else "plain"
+    print(f"== {scenario.name}, {AS[kind]}, {security}: {scenario.what}", flush=True)
     findings = ["it did not come to its end"]
     try:
         findings = Run(scenario, backend, folder, options.seed or 1).play()
@@ -336,6 +355,11 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("files", nargs="*", metavar="FILE", help="docker/scenarios/*.toml")
     parser.add_argument("--backend", choices=BACKENDS, default="process")
+    security = parser.add_mutually_exclusive_group()
+    security.add_argument("--secure", action="store_true",
+                          help="require TLS and tokens (the default in containers)")
+    security.add_argument("--plain", action="store_true",
+                          help="use neither (the default as processes)")
     parser.add_argument("--off", metavar="NAME", help="a protection of the one FILE that is switched off; all: each of them")
     parser.add_argument("--seed", type=int, help="a random mix of faults")
     parser.add_argument("--seconds", type=float, default=60, help="of the random mix")
@@ -358,6 +382,11 @@ def main():
         scenarios = [sc.with_upgrade(scenario) for scenario in scenarios]
     if not scenarios:
         parser.error("name a FILE or a --seed")
+    secure = is_secure(options)
+    if secure and options.upgrade_from and not knows_tls(options.upgrade_from):
+        parser.error(f"--secure: the programs in {options.upgrade_from} have no TLS")
+    for scenario in scenarios:
+        scenario.secure = secure
     began = time.monotonic()
     held = [run_one(scenario, options) for scenario in scenarios]
     skipped = held.count(None)

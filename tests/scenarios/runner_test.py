@@ -15,6 +15,7 @@ from unittest import mock
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "e2e"))
 
+import access  # noqa: E402
 import backend_docker  # noqa: E402
 import check  # noqa: E402
 import next_life  # noqa: E402
@@ -246,7 +247,7 @@ class SamplerTest(unittest.TestCase):
                     client.sendall(b"HTTP/1.0 200 OK\r\nContent-Length: 9\r\n\r\nab")
             thread = threading.Thread(target=answer)
             thread.start()
-            self.assertIsNone(run.backend_process.ProcessBackend.answers(f"127.0.0.1:{server.getsockname()[1]}", "/metrics"))
+            self.assertIsNone(access.Access().page(f"127.0.0.1:{server.getsockname()[1]}", "/metrics"))
             thread.join()
 
     def test_late(self):
@@ -421,6 +422,24 @@ class ContainersTest(unittest.TestCase):
         taken += [f"10.78.40.1{number}" for number in (1, 2, 3)]  # etcd
         self.assertEqual(len(set(taken)), 3 * 2 * 4 + 3)
         self.assertIn("10.78.40.20", taken)
+
+
+class SecurityTest(unittest.TestCase):
+    def test_containers_are_secure_unless_told_or_too_old(self) -> None:
+        for given, expected in (({}, True), ({"plain": True}, False),
+                                ({"upgrade_from": "new"}, True), ({"upgrade_from": "old"}, False),
+                                ({"backend": "process"}, False),
+                                ({"backend": "process", "secure": True}, True)):
+            usual = {"backend": "docker", "secure": False, "plain": False, "upgrade_from": None}
+            with mock.patch.object(run, "knows_tls", lambda programs: programs == "new"):
+                self.assertEqual(run.is_secure(types.SimpleNamespace(**usual | given)), expected,
+                                 given)
+
+    def test_a_user_sends_its_own_token_and_not_that_of_the_service(self) -> None:
+        cluster = access.Access(service_token="service")
+        self.assertEqual(cluster.gateway("h:1", "user").always, {"Authorization": "Bearer user"})
+        self.assertEqual(cluster.gateway("h:1").always, {"Authorization": "Bearer service"})
+        self.assertEqual(access.Access().gateway("h:1").always, {})
 
 
 class NodesTest(unittest.TestCase):

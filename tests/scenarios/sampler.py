@@ -4,8 +4,6 @@ import re
 import threading
 import time
 
-import backend_process
-
 EVERY = 0.5
 
 
@@ -27,7 +25,7 @@ class Sampler(threading.Thread):
                 pass
             committed, applied = {}, {}
             for name, region in self.backend.regions.items():
-                text = backend_process.ProcessBackend.answers(region["http"], "/metrics") or ""
+                text = self.backend.answers(region["http"], "/metrics") or ""
                 for of, shard, value in re.findall(rf'^homeport_region_stream_committed\{{region="{name}",stream="(\w+)/(\d+)"\}} (\S+)$',
                                                    text, re.M):
                     if of == name:

@@ -60,6 +60,7 @@ class Scenario:
     finding: str = ""  # of the protection that is off: what must be found
     topology: dict = dataclasses.field(default_factory=dict)  # "sh<>hk" -> {key of LINE_MAX: value}
     nodes: int = 0  # Each region begins with this many nodes, or as one daemon if it is 0.
+    secure: bool = False  # The cluster requires TLS and tokens. The command line decides this.
 
 
 def keys(table, where, **known):
