@@ -303,7 +303,10 @@ Status SecureProcess(const DaemonOptions& options, const core::ClusterConfig& co
   core::ProcessInfo process{core::ParseRole(options.role).value_or(core::Role::kNode),
                             region != nullptr ? region->DirectoryName() : "",
                             static_cast<uint8_t>(options.node)};
-  if (options.role == "gateway") process.listens = {options.gateway, options.api, options.http};
+  if (options.role == "gateway") {
+    process.region = options.region;
+    process.listens = {options.gateway, options.api, options.http};
+  }
   ASSIGN_OR_RETURN(core::Security security, OpenSecurity(config, std::move(process)));
   core::SetProcessSecurity(std::move(security));
   return {};

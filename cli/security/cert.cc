@@ -56,7 +56,9 @@ struct CertCommand {
                                 options.name, options.bodies};
     if (!options.region.empty()) {
       RETURN_IF_ERROR(CheckRegion(config, options.region));
-      identity.region = config.FindRegion(options.region)->DirectoryName();
+      identity.region = identity.role == core::Role::kGateway
+                            ? options.region
+                            : config.FindRegion(options.region)->DirectoryName();
     }
     const std::string stem =
         (options.out.empty() ? store.directory() : AbsolutePath(options.out)) + '/' + options.name;

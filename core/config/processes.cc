@@ -79,7 +79,8 @@ std::vector<ProcessInfo> ProcessesOf(const ClusterConfig& config) {
                            {replica.ListenEndpoint(), replica.ListenHttp()}});
     }
     AddCoordinator(region.store, region.DirectoryName(), &processes);
-    processes.push_back({Role::kGateway, region.DirectoryName()});
+    // A stateless gateway outlives the region's incarnations.
+    processes.push_back({Role::kGateway, region.name});
   }
   return processes;
 }
@@ -88,7 +89,8 @@ std::vector<std::string> HostsOf(const ClusterConfig& config, const ProcessInfo&
   std::vector<std::string> addresses = {process.endpoint, process.http, process.api};
   const bool serves_clients = process.role == Role::kNode || process.role == Role::kGateway;
   for (const RegionConfig& region : config.regions) {
-    if (!serves_clients || region.DirectoryName() != process.region) continue;
+    const std::string& name = process.role == Role::kGateway ? region.name : region.DirectoryName();
+    if (!serves_clients || name != process.region) continue;
     addresses.insert(addresses.end(), {region.gateway, region.api, region.api_url});
   }
   std::set<std::string> hosts = {"localhost", "127.0.0.1", "::1"};

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "core/io/files.h"
@@ -9,11 +10,18 @@
 namespace homeport::core {
 namespace {
 
-ExpectedPeer ExpectedAt(const ProcessInfo& process) {
+// The region's next incarnation takes over these addresses, so they expect its plain name.
+ExpectedPeer ExpectedGateway(const RegionConfig& region) {
+  const bool has_rejoined = region.DirectoryName().starts_with(region.name + '-');
+  return {ExpectedPeer::Kind::kGateway, has_rejoined ? region.name : region.DirectoryName()};
+}
+
+ExpectedPeer ExpectedAt(const ClusterConfig& config, const ProcessInfo& process) {
   using Kind = ExpectedPeer::Kind;
   if (process.role == Role::kReplica) return {Kind::kReplica, process.region};
   if (process.role == Role::kCoordinator) return {Kind::kCoordinator, process.region};
-  return {Kind::kGateway, process.region};
+  return ExpectedGateway(
+      *std::ranges::find(config.regions, process.region, &RegionConfig::DirectoryName));
 }
 
 }  // namespace
@@ -28,11 +36,11 @@ TlsOptions ClusterTlsOptions(const ClusterConfig& config, const std::string& cer
   TlsOptions options{
       {directory + kCaFile, cert, key, directory + kDenyFile}, config.security.tls, config.cluster};
   for (const ProcessInfo& process : ProcessesOf(config)) {
-    if (!process.endpoint.empty()) options.servers[process.endpoint] = ExpectedAt(process);
-    if (!process.http.empty()) options.servers[process.http] = ExpectedAt(process);
+    if (!process.endpoint.empty()) options.servers[process.endpoint] = ExpectedAt(config, process);
+    if (!process.http.empty()) options.servers[process.http] = ExpectedAt(config, process);
   }
   for (const RegionConfig& region : config.regions) {
-    options.servers[region.gateway] = {ExpectedPeer::Kind::kGateway, region.DirectoryName()};
+    options.servers[region.gateway] = ExpectedGateway(region);
   }
   for (const PathConfig& path : config.paths) {
     const auto known = options.servers.find(path.to);

@@ -52,6 +52,12 @@ const BIO_METHOD* BufferMethod() {
   return method;
 }
 
+// A region that rejoins, such as "sh", serves clients at its old addresses as "sh-4".
+bool IsLaterIncarnation(std::string_view name, const std::string& region) {
+  return name.size() > region.size() + 1 && name.starts_with(region + '-') &&
+         name.find_first_not_of("0123456789", region.size() + 1) == std::string_view::npos;
+}
+
 bool HasKind(const PeerIdentity& server, ExpectedPeer::Kind kind,
              const std::optional<PeerIdentity>& own) {
   switch (kind) {
@@ -141,7 +147,9 @@ std::string TlsSession::WhyNotExpected(const PeerIdentity& identity) const {
   if (!HasKind(identity, expected_->kind, material_->identity)) {
     return fmt::format("a {} does not belong at this address", RoleName(identity.role));
   }
-  if (expected_->region && identity.region != *expected_->region) {
+  if (expected_->region && identity.region != *expected_->region &&
+      !(expected_->kind == ExpectedPeer::Kind::kGateway &&
+        IsLaterIncarnation(identity.region, *expected_->region))) {
     return fmt::format("it is of region \"{}\", not of \"{}\"", identity.region,
                        *expected_->region);
   }

@@ -47,7 +47,9 @@ std::string NumberOf(const nlohmann::json& jwk, const char* name) {
 nlohmann::json JwksOfPem(std::string_view pem) {
   nlohmann::json keys = nlohmann::json::array();
   const openssl::Bio bio = openssl::ReaderOf(pem);
-  while (const openssl::Key key{PEM_read_bio_PUBKEY(bio.get(), nullptr, nullptr, nullptr)}) {
+  // Without this callback, OpenSSL would ask for the passphrase of an encrypted block.
+  const auto refuse = [](char*, int, int, void*) { return -1; };
+  while (const openssl::Key key{PEM_read_bio_PUBKEY(bio.get(), nullptr, refuse, nullptr)}) {
     keys.push_back(jose::JwkOf(key.get(), false));
   }
   if (const auto certificates = openssl::ParseCertificates(pem, ""); certificates.ok()) {

@@ -42,17 +42,18 @@ Forwarder::Forwarder(ForwarderOptions options) : options_(std::move(options)) {
 }
 
 uint64_t Forwarder::Ask(Instant now, const RequestBody& body, WhenMoved when_moved,
-                        ForwarderOutput* out, std::string_view token) {
+                        ForwarderOutput* out, const Bearer& bearer) {
   const uint64_t number = next_number_++;
   Request& request = requests_[number];
   request.at = options_.self;
   if (when_moved == WhenMoved::kForward) {
     request.body = body;
-    request.token = token;
+    request.token = bearer.token;
+    request.address = bearer.address;
     request.waits_until = now + WaitOf(body);
     request.hops_left = options_.hops_max;
   }
-  Send(now, number, body, token, out);
+  Send(now, number, body, bearer, out);
   return number;
 }
 
@@ -106,12 +107,12 @@ uint64_t Forwarder::malformed() const {
 
 // ---- a request's way
 
-void Forwarder::Send(Instant now, uint64_t number, const RequestBody& body, std::string_view token,
+void Forwarder::Send(Instant now, uint64_t number, const RequestBody& body, const Bearer& bearer,
                      ForwarderOutput* out) {
   Request& request = requests_.at(number);
   Link& link = links_.at(request.at);
   UpstreamOutput output;
-  request.number_there = link.upstream.Ask(now, body, &output, request.known, token);
+  request.number_there = link.upstream.Ask(now, body, &output, request.known, bearer);
   link.asked.emplace(request.number_there, number);
   Take(now, request.at, std::move(output), out);
 }
@@ -119,7 +120,7 @@ void Forwarder::Send(Instant now, uint64_t number, const RequestBody& body, std:
 void Forwarder::SendOn(Instant now, uint64_t number, ForwarderOutput* out) {
   Request& request = requests_.at(number);
   ShortenWait(request.waits_until - now, &request.body);
-  Send(now, number, request.body, request.token, out);
+  Send(now, number, request.body, {request.token, request.address}, out);
 }
 
 void Forwarder::Take(Instant now, Incarnation region, UpstreamOutput from, ForwarderOutput* out) {

@@ -58,7 +58,7 @@ class Forwarder {
 
   // All as Upstream's. REQUIRES: `region` is the own one, or something was sent to it.
   uint64_t Ask(core::Instant now, const RequestBody& request, WhenMoved when_moved,
-               ForwarderOutput* out, std::string_view token = {});
+               ForwarderOutput* out, const Bearer& bearer = {});
   void Cancel(core::Instant now, uint64_t number, ForwarderOutput* out);
   void Receive(core::Instant now, core::Incarnation region, std::string_view bytes,
                ForwarderOutput* out);
@@ -75,6 +75,7 @@ class Forwarder {
   struct Request {
     RequestBody body;   // kept only if it may be forwarded
     std::string token;  // Likewise.
+    std::string address;
     core::Instant waits_until;
     uint32_t hops_left = 0;
     core::MastershipEpoch known;  // the highest that was told
@@ -90,7 +91,7 @@ class Forwarder {
     core::Instant greeted_at;
   };
 
-  void Send(core::Instant now, uint64_t number, const RequestBody& body, std::string_view token,
+  void Send(core::Instant now, uint64_t number, const RequestBody& body, const Bearer& bearer,
             ForwarderOutput* out);
   void SendOn(core::Instant now, uint64_t number, ForwarderOutput* out);
   void Take(core::Instant now, core::Incarnation region, UpstreamOutput from, ForwarderOutput* out);

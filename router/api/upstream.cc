@@ -15,7 +15,7 @@ using core::Instant;
 using core::Status;
 
 uint64_t Upstream::Ask(Instant now, const RequestBody& request, UpstreamOutput* out,
-                       core::MastershipEpoch known, std::string_view token) {
+                       core::MastershipEpoch known, const Bearer& bearer) {
   const uint64_t number = next_number_++;
   const Duration wait = WaitOf(request);
   const bool held = wait > options_.resend_after;
@@ -25,7 +25,7 @@ uint64_t Upstream::Ask(Instant now, const RequestBody& request, UpstreamOutput* 
         {number, Status::Overloaded(1000, "too many requests are under way here; try again")});
     return number;
   }
-  std::string bytes = EncodeRequest(number, request, known, {}, token);
+  std::string bytes = EncodeRequestFor(bearer, number, request, known);
   if (bytes.size() > kRequestBytesMax) {
     out->answered.push_back(
         {number, Status::TooLarge(kRequestBytesMax,

@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "core/time.h"
+#include "router/wire/bearer.h"
 #include "router/wire/wire.h"
 
 namespace homeport::router {
@@ -50,7 +51,7 @@ class Upstream {
 
   // Its number, under which it is answered, maybe at once. `known`: as DecodedRequest's.
   uint64_t Ask(core::Instant now, const RequestBody& request, UpstreamOutput* out,
-               core::MastershipEpoch known = {}, std::string_view token = {});
+               core::MastershipEpoch known = {}, const Bearer& bearer = {});
   // Nobody waits for it any more; of what is answered already, nothing.
   void Cancel(uint64_t number, UpstreamOutput* out);
   void Receive(std::string_view bytes, UpstreamOutput* out);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/io/clock.h"
+#include "core/io/socket_address.h"
 #include "router/api/stream_session.h"
 
 namespace homeport::router {
@@ -50,6 +51,10 @@ ConnectionPlace::ConnectionPlace(FrontHub* hub, uint64_t address, int socket)
   hub_->meters.connections.Increment();
   ++hub_->connections_of[address_];
   if (!hub_->security.is_on()) return;
+  core::SocketAddress peer;
+  if (::getpeername(socket, peer.raw(), &peer.size) == 0) {
+    client_ = core::JoinHostPort(peer.Numeric());
+  }
   stranger_ = ++hub_->last_stranger;
   hub_->strangers.Add(stranger_, accepted_at_);
   hub_->stranger_sockets[stranger_] = {socket, InodeOf(socket)};

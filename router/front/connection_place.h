@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "core/time.h"
 #include "router/front/front_hub.h"
@@ -23,6 +24,8 @@ class ConnectionPlace {
   ConnectionPlace(const ConnectionPlace&) = delete;
   ConnectionPlace& operator=(const ConnectionPlace&) = delete;
 
+  // Returns the client's HOST:PORT, or an empty string in a process without TLS and tokens.
+  const std::string& client() const { return client_; }
   bool is_stranger() const { return stranger_ != 0; }
   // Returns whether it is still a stranger after the time that it had to authenticate.
   bool IsOverdue() const;
@@ -33,6 +36,7 @@ class ConnectionPlace {
   FrontHub* const hub_;
   const uint64_t address_;
   const core::Instant accepted_at_;
+  std::string client_;
   uint64_t stranger_ = 0;  // Its number among the hub's strangers.
 };
 

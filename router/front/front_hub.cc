@@ -159,8 +159,8 @@ Status FrontHub::Connect(Incarnation region) {
 }
 
 uint64_t FrontHub::Ask(const RequestBody& request, WhenMoved when_moved, Answered answered,
-                       std::string_view token) {
-  const uint64_t number = forwarder_.Ask(SteadyNow(), request, when_moved, &output_, token);
+                       const Bearer& bearer) {
+  const uint64_t number = forwarder_.Ask(SteadyNow(), request, when_moved, &output_, bearer);
   answered_.emplace(number, std::move(answered));
   asio::post(io, [this] { CarryOut(); });
   return number;

@@ -69,7 +69,7 @@ class FrontHub {
   core::Status Connect();
   // `answered` is called later, once, unless it is cancelled.
   uint64_t Ask(const RequestBody& request, WhenMoved when_moved, Answered answered,
-               std::string_view token = {});
+               const Bearer& bearer = {});
   void Cancel(uint64_t number);
   // `answered` is called once.
   void Make(NewAccount account, Answered answered);

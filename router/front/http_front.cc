@@ -209,8 +209,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void OnRead(error_code failed) {
     hub_->unfinished_bytes -= std::exchange(unfinished_bytes_, 0);
     if (failed == beast::error::timeout && place_->is_stranger()) {
-      hub_->security.Refuse(core::Refusal::kLimit, {}, "connect to the HTTP API",
-                            "it was not authenticated in time");
+      hub_->security.Refuse(core::Refusal::kLimit, {place_->client(), {}},
+                            "connect to the HTTP API", "it was not authenticated in time");
     }
     if (!failed) return Handle(parser_->release());
     const bool is_http =
@@ -283,7 +283,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     const auto& asked = std::get<RequestBody>(read);
     const bool goes_itself = beast::iequals(request[kForwardField], "no");
     number_ = hub_->Ask(asked, goes_itself ? WhenMoved::kTell : WhenMoved::kForward, answered,
-                        TokenOf(request));
+                        {TokenOf(request), place_->client()});
     if (WaitOf(asked) > core::Duration(0)) Watch();
   }
 

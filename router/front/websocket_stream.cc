@@ -97,13 +97,13 @@ class Stream final : public OpenStream, public std::enable_shared_from_this<Stre
       }
     }
     for (StreamOutput::Ask& ask : out.asks) {
-      numbers_[ask.token] = hub_->Ask(
-          ask.request, WhenMoved::kTell,
-          [weak = weak_from_this(), token = ask.token](const ResponseBody& body,
-                                                       core::Incarnation) {
-            if (const auto self = weak.lock()) self->OnAnswer(token, body);
-          },
-          session_.bearer_token());
+      numbers_[ask.token] = hub_->Ask(ask.request, WhenMoved::kTell,
+                                      [weak = weak_from_this(), token = ask.token](
+                                          const ResponseBody& body, core::Incarnation) {
+                                        if (const auto self = weak.lock())
+                                          self->OnAnswer(token, body);
+                                      },
+                                      {session_.bearer_token(), place_->client()});
     }
     for (std::string& text : out.sends) texts_.push_back(std::move(text));
     if (const auto refusal = out.refusal ? core::RefusalOf(*out.refusal) : std::nullopt) {

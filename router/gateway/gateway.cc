@@ -160,7 +160,7 @@ void Gateway::Receive(Instant now, ClientPeer peer, const core::Caller* caller,
     ++self.stats.limited;
     return self.Reply(origin, refused);
   }
-  if (!self.Authorize(origin, caller, &request)) return;
+  if (!self.Authorize(origin, caller, bytes, &request)) return;
   if (Status refused = self.rates.TakeOfUser(now, request.body); !refused.ok()) {
     ++self.stats.limited;
     return self.Reply(origin, refused);

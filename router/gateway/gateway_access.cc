@@ -3,17 +3,27 @@
 
 #include <utility>
 
+#include "router/wire/bearer.h"
+#include "router/wire/sealed_identity.h"
+
 namespace homeport::router {
 
 using core::Status;
 
 bool Gateway::Impl::Authorize(const Origin& origin, const core::Caller* caller,
-                              DecodedRequest* request) {
+                              std::string_view bytes, DecodedRequest* request) {
   Verdict verdict =
       authorizer.Check(now, {origin.peer, caller, request->token}, request->body, region->ready());
   lease = verdict.lease;
   may_read_bodies = verdict.may_read_bodies;
-  if (verdict.audit) audits.insert_or_assign(origin, std::move(*verdict.audit));
+  if (verdict.audit) {
+    // Only a frontend is believed when it says for whom it asks.
+    const bool is_front = caller->identity ? core::IsServerRole(caller->identity->role)
+                                           : IsFront(sealing_key, origin.peer);
+    const std::string client = is_front ? BearerAddressOf(bytes) : "";
+    if (!client.empty()) verdict.audit->from = client + " via " + caller->address;
+    audits.insert_or_assign(origin, std::move(*verdict.audit));
+  }
   if (verdict.status.code() == core::Code::kOverloaded) ++stats.limited;
   Status& status = verdict.status;
   if (status.ok()) status = authorizer.CheckNewName(request->body);

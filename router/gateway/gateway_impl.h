@@ -73,7 +73,8 @@ struct Gateway::Impl {
 
   // ---- access
   // Sets `lease` and `may_read_bodies`. Returns false if it has refused the request.
-  bool Authorize(const Origin& origin, const core::Caller* caller, DecodedRequest* request);
+  bool Authorize(const Origin& origin, const core::Caller* caller, std::string_view bytes,
+                 DecodedRequest* request);
   // Returns kUnauthenticated if the token of a request that has waited is no longer valid.
   core::Status CheckLease(const Origin& origin, const std::optional<core::TokenLease>& held);
   // Hands out the request's audit record, if it has one. An empty outcome drops it.

@@ -119,6 +119,7 @@ struct Request {
   knownMove @61 :UInt32;
   fromRegion @62 :UInt16;      # incarnation of the region that the client is nearest to; 0: it does not say
   token @85 :Data;             # A JWT. Whoever passes the request on leaves it in.
+  clientAddress @89 :Data;     # Set by an HTTP frontend, for the audit log.
   union {
     hello @2 :Void;
     newUin @3 :Void;

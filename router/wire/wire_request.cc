@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "core/messaging/model/operations.h"
+#include "router/wire/bearer.h"
 #include "router/wire/wire_parts.h"
 
 namespace homeport::router {
@@ -401,6 +402,11 @@ std::string EncodeRequest(uint64_t number, const RequestBody& body, core::Master
 
 std::string EncodeRequest(uint64_t number, const RequestBody& body, core::MastershipEpoch known,
                           core::Incarnation from, std::string_view token) {
+  return EncodeRequestFor({token}, number, body, known, from);
+}
+
+std::string EncodeRequestFor(const Bearer& bearer, uint64_t number, const RequestBody& body,
+                             core::MastershipEpoch known, core::Incarnation from) {
   return core::Encode<wire::Request>([&](wire::Request::Builder root) {
     root.setVersion(kClientVersion);
     root.setNumber(number);
@@ -408,8 +414,21 @@ std::string EncodeRequest(uint64_t number, const RequestBody& body, core::Master
     root.setKnownMove(known.move);
     root.setFromRegion(from.value());
     std::visit([&](const auto& request) { Fill(root, request); }, body);
-    if (!token.empty()) root.setToken(Data(token));
+    if (!bearer.token.empty()) root.setToken(Data(bearer.token));
+    if (!bearer.address.empty()) root.setClientAddress(Data(bearer.address));
   });
+}
+
+std::string BearerAddressOf(std::string_view request) {
+  constexpr size_t kAddressBytesMax = 64;
+  std::string address;
+  const Status read = core::Decode<wire::Request>(request, [&](wire::Request::Reader root) {
+    address = String(root.getClientAddress());
+    return Status();
+  });
+  const bool is_address = address.size() <= kAddressBytesMax &&
+                          address.find_first_not_of("0123456789abcdef.:[]") == std::string::npos;
+  return read.ok() && is_address ? address : "";
 }
 
 DecodedRequest DecodeRequest(std::string_view bytes) {
