@@ -27,9 +27,9 @@ READS_OF_BODIES = (("sync", "alice"), ("record", "get", "alice", "drafts", "firs
                    ("record", "list", "alice", "drafts"))
 OF_OPERATORS = (("user", "migrate", "alice", "--to", "hk"), ("region", "drain", "sh", "--to", "hk"),
                 ("region", "block", "ca"), ("user", "revoke", "alice"))
-OF_ADMINS = (("region", "failover", "apply", "ca", "--to", "hk", "--confirm=ca"),
-             ("region", "failover", "abort"), ("region", "add", "eu"),
-             ("record", "delete", "alice", "drafts", "first"),
+FAILOVERS = (("region", "failover", "apply", "ca", "--to", "hk", "--confirm=ca"),
+             ("region", "failover", "abort"))
+OF_ADMINS = (*FAILOVERS, ("region", "add", "eu"), ("record", "delete", "alice", "drafts", "first"),
              ("user", "create", "eve", "--home", "sh"),
              ("send", "--from", "alice", "--to", "bob", "forged"))
 
@@ -201,7 +201,7 @@ def audit(w):
     ann, vic = w.person("ann", "operator", "cert"), w.person("vic", "viewer", "token")
     vic.refused("user", "migrate", "carol", "--to", "hk")
     ann.json("user", "migrate", "carol", "--to", "hk")
-    ann.refused("region", "failover", "apply", "ca", "--to", "hk", "--confirm=ca")
+    ann.refused(*FAILOVERS[0])
     ann.json("region", "block", "ca")
     ann.json("region", "unblock", "ca")
     records = [w.await_record("operator ann", f"move {carol} to hk", "OK"),
@@ -245,17 +245,11 @@ def audit_over_http(w):
         c.check(source in record["from"], f"the request came from {source}: {record}")
 
 
-def fail_over(w, admin, region):
-    w.cluster.run("verify")
-    w.cluster.kill("all", region)
-    done = admin.json("region", "failover", "apply", region, "--to", "hk", f"--confirm={region}")
-    c.check(done["missing"] == 0, done)
-    c.check(admin.json("region", "failover", "verify", region)["well"], "the failover is complete")
-    w.await_record(admin.name, "failover", "OK")
-
-
 def failover_by_token(w):
-    fail_over(w, w.people["admin", "token"], "ca")
+    """Replicas and the coordination store accept no token, so even an admin needs a certificate."""
+    admin = w.people["admin", "token"]
+    w.check_refused([admin], FAILOVERS)
+    c.check("--cert" in admin.attempt(*FAILOVERS[0]).stderr, "the refusal says what is needed")
 
 
 def failover_without_provider(w):
@@ -266,12 +260,18 @@ def failover_without_provider(w):
     successor = w.cluster.region("hk")["http"]
     c.wait_for("hk misses the provider",
                lambda: w.cluster.metrics(successor)["homeport_token_keys_stale"])
-    fail_over(w, w.people["admin", "cert"], "sh")
+    w.cluster.run("verify")
+    w.cluster.kill("all", "sh")
+    admin = w.people["admin", "cert"]
+    done = admin.json("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")
+    c.check(done["missing"] == 0, done)
+    c.check(admin.json("region", "failover", "verify", "sh")["well"], "the failover is complete")
+    w.await_record(admin.name, "failover", "OK")
     c.wait_for("alice reads at hk", lambda: w.alice_reads("hk"))
 
 
-SHARED = (viewers, operators, bodies, processes, audit, audit_over_http,
-          failover_without_provider, failover_by_token)
+SHARED = (viewers, operators, bodies, processes, audit, audit_over_http, failover_by_token,
+          failover_without_provider)
 
 
 # ---- a process that listens beyond loopback
