@@ -27,7 +27,11 @@ def frame(body, flags=0):
 
 def dealer(endpoint):
     """A connected socket after the handshake."""
-    sock = connect(endpoint)
+    return greet(connect(endpoint))
+
+
+def greet(sock):
+    """Does the handshake on a connected socket, which may use TLS, and returns the socket."""
     sock.sendall(b"\xff" + bytes(8) + b"\x7f" + b"\x03\x00" + b"NULL".ljust(20, b"\0") + b"\0" + bytes(31))
     read_exactly(sock, 64)
     name, kind = b"Socket-Type", b"DEALER"
@@ -40,3 +44,9 @@ def dealer(endpoint):
 
 def message(*bodies):
     return b"".join(frame(b, 1 if i + 1 < len(bodies) else 0) for i, b in enumerate(bodies))
+
+
+def receive(sock):
+    """Returns the next frame's body. Raises ConnectionError if the peer has closed."""
+    flags, = read_exactly(sock, 1)
+    return read_exactly(sock, int.from_bytes(read_exactly(sock, 8 if flags & 2 else 1), "big"))
