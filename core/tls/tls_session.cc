@@ -225,13 +225,16 @@ bool TlsSession::IsStillTrusted() {
   const uint64_t present = tls_->generation();
   if (!is_open_ || std::exchange(generation_, present) == present) return true;
   material_ = tls_->material();
-  X509* const shown = SSL_get0_peer_certificate(ssl_);
-  if (shown == nullptr) return true;
-  const std::string why = material_->WhyNotTrusted(shown, SSL_get_peer_cert_chain(ssl_));
-  if (why.empty()) return true;
-  failure_ = "the peer's certificate is no longer trusted: " + why;
-  refusal_ = Refusal::kCertificate;
-  return false;
+  // Only the deny list ends an open connection. If a retired CA or an expiry did, every link that
+  // is older than the last renewal would end at the same moment.
+  const STACK_OF(X509)* const chain = SSL_get0_verified_chain(ssl_);
+  for (int i = 0; chain != nullptr && i < sk_X509_num(chain); ++i) {
+    if (!material_->Denies(sk_X509_value(chain, i))) continue;
+    failure_ = "the peer's certificate is no longer trusted: it is on the deny list";
+    refusal_ = Refusal::kCertificate;
+    return false;
+  }
+  return true;
 }
 
 }  // namespace homeport::core
