@@ -34,7 +34,7 @@ RELEASE := 9b9a805
 
 test-deps:
 	@scripts/install-deps.sh chromium chromium-driver curl etcd-server iproute2 jq libfaketime \
-	  btrfs-progs prometheus python3-jsonschema python3-yaml $(LINTERS)
+	  btrfs-progs openssl prometheus python3-jsonschema python3-yaml python3-zmq stunnel4 $(LINTERS)
 
 test-programs: configure test-deps
 	@cmake --build $(BUILD) --parallel $(JOBS)
@@ -49,6 +49,7 @@ test-all:  ## Everything: the four targets below, runbooks, upgrade-test and doc
 	  runbooks upgrade-test docker-test FROM=$(RELEASE) SCENARIOS=all
 
 test-release: test-programs  ## The fast and the slow tests of the release build
+	@command -v npm >/dev/null || scripts/install-deps.sh nodejs npm
 	@$(RUN_TESTS) all --build $(BUILD)
 
 test-fuzz: fuzzer  ## A few seconds of libFuzzer for each target

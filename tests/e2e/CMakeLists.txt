@@ -40,11 +40,14 @@ if(HOMEPORT_SANITIZE STREQUAL thread)
 endif()
 homeport_e2e_test(nodes_commands nodes_test.py ${alone_if_sanitized} SECONDS 30
   ARGS ${node_stories})
+homeport_e2e_test(operators operators_test.py SECONDS 20
+  ARGS viewers bodies audit_over_http failover_by_token failover_without_provider)
 homeport_e2e_test(outage_peers outage_test.py SECONDS 35
   ARGS no_quorum lost_lease dead_replica dead_coordinator restart)
 homeport_e2e_test(queue_alone queue_alone_test.py SECONDS 5)
 homeport_e2e_test(region_add region_add_test.py SECONDS 25 TIMEOUT 900)
 homeport_e2e_test(saved_files saved_files_test.py SECONDS 20)
+homeport_e2e_test(tokens tokens_test.py SECONDS 20)
 homeport_e2e_test(tutorial tutorial_test.py SECONDS 30)
 homeport_e2e_test(verify verify_test.py SECONDS 5)
 homeport_e2e_test(demo ${CMAKE_BINARY_DIR}/bin/homeport ALONE ARGS demo)
@@ -73,12 +76,16 @@ foreach(story convert convert_after_failover etcd failover lease moves replicas)
   homeport_e2e_test(nodes_${story} nodes_regions_test.py SLOW ALONE SECONDS 35 TIMEOUT 600
     ARGS ${story})
 endforeach()
+homeport_e2e_test(oidc oidc_test.py SLOW SECONDS 35 TIMEOUT 600)
 homeport_e2e_test(old_copy old_copy_test.py SLOW SECONDS 35 TIMEOUT 600)
+homeport_e2e_test(operators_roles operators_test.py SLOW SECONDS 30 TIMEOUT 600
+  ARGS operators processes audit exposure)
 homeport_e2e_test(outage_local outage_test.py SLOW SECONDS 40
   ARGS full_store failing_store stuck_loop standalone_gateway)
 homeport_e2e_test(replace replace_test.py SLOW SECONDS 40 TIMEOUT 900)
 homeport_e2e_test(return return_test.py SLOW SECONDS 100 TIMEOUT 600)
 homeport_e2e_test(silent_peers silent_peers_test.py SLOW SECONDS 90 TIMEOUT 600)
+homeport_e2e_test(tokens_nodes tokens_test.py SLOW SECONDS 20 ARGS nodes own_keys)
 homeport_e2e_test(trim trim_test.py SLOW SECONDS 30 TIMEOUT 900)
 homeport_e2e_test(volumes volumes_test.py SLOW SECONDS 50 TIMEOUT 600)
 homeport_e2e_test(wan wan_test.py SLOW ALONE SECONDS 10)

@@ -5,8 +5,9 @@ namespace homeport::fuzz {
 const std::vector<FuzzTarget>& AllTargets() {
   static const std::vector<FuzzTarget> all = [] {
     std::vector<FuzzTarget> targets;
-    for (const auto& table : {QueueTargets(), LogTargets(), ClientTargets(), ApiTargets(),
-                              MessagingTargets(), CoordinationTargets(), NodeTargets()}) {
+    for (const auto& table :
+         {QueueTargets(), LogTargets(), ClientTargets(), ApiTargets(), MessagingTargets(),
+          CoordinationTargets(), NodeTargets(), SecurityTargets()}) {
       targets.insert(targets.end(), table.begin(), table.end());
     }
     return targets;

@@ -28,5 +28,6 @@ std::vector<FuzzTarget> ApiTargets();           // api_targets.cc
 std::vector<FuzzTarget> MessagingTargets();     // messaging_targets.cc
 std::vector<FuzzTarget> CoordinationTargets();  // coordination_targets.cc
 std::vector<FuzzTarget> NodeTargets();          // node_targets.cc
+std::vector<FuzzTarget> SecurityTargets();      // security_targets.cc
 
 }  // namespace homeport::fuzz
