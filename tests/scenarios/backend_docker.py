@@ -128,15 +128,10 @@ class DockerBackend(backend_process.ProcessBackend):
                            "-e", f"LD_PRELOAD={overlay.FAKETIME}", overlay.TEST_IMAGE,
                            "homeport", *command).decode()
 
-    def issue_certificates(self, role: str, region: str, addresses: dict[str, str]) -> None:
-        """Issues a certificate for each {name: HOST:PORT}, and then all others that are missing."""
-        if not self.scenario.secure:
-            return
-        as_root = ["exec", "-u", "root", self.containers["wan"]]
-        for name, address in addresses.items():
-            self.docker(*as_root, "homeport", "cert", "issue", name, "--role", role,
-                        "--region", region, "--host", address.split(":")[0])
-        self.docker(*as_root, "/usr/share/homeport/certs.sh", "create")
+    def create_certificates(self) -> None:
+        if self.scenario.secure:
+            self.docker("exec", "-u", "root", self.containers["wan"],
+                        "/usr/share/homeport/certs.sh", "create")
 
     # ---- processes
 
@@ -206,7 +201,7 @@ class DockerBackend(backend_process.ProcessBackend):
                                     lambda via: f"{via.rsplit(':', 1)[0]}:{next(ports)}")
         self.write_config("cluster.toml", text)
         hosts = [node["http"] for node in self.regions[region]["node"]]
-        self.issue_certificates("node", region, dict(zip(nodes.names(region), hosts)))
+        self.create_certificates()
         overlay.add_nodes(self.overlay, region, hosts, etcd_hosts)
         self.compose("up", "-d", *nodes.etcd_members(region))
         self.terminate(region)
@@ -280,8 +275,7 @@ class DockerBackend(backend_process.ProcessBackend):
         self.docker("rm", "-f", *(self.containers[name] for name in dead))
         self.down.difference_update(dead)
         regions = {one["name"]: one for one in tomllib.loads(text)["region"]}
-        gateway = {f"{regions[region]['directory']}-gateway": self.gateway_apis[f"{region}-gateway"]}
-        self.issue_certificates("gateway", region, gateway)
+        self.create_certificates()
         services = overlay.add_lives(self.overlay, (regions[region], regions[former]), region, source)
         self.former.append(former)
         self.regions = {name: one for name, one in regions.items() if name not in self.former}

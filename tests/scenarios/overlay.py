@@ -91,7 +91,7 @@ def networks(region, address, replica):
 def add_nodes(overlay: dict, region: str, hosts: list[str], etcd_hosts: list[str]) -> None:
     """Adds the nodes and the etcd of a region of compose.daemons.yaml that is being converted.
 
-    `hosts` has the `http` address of each node. Node 1 takes the daemon's volume.
+    `hosts` has the `http` address of each node. Node 1 takes the daemon's volume and its key.
     """
     members = {"SUBNET": etcd_hosts[0].rpartition(".")[0],
                "HOSTS": " ".join(host.rpartition(".")[2] for host in etcd_hosts)}
@@ -107,7 +107,7 @@ def add_nodes(overlay: dict, region: str, hosts: list[str], etcd_hosts: list[str
             overlay["volumes"][name] = {}
         overlay["services"][name] = {
             "image": IMAGE, "restart": "unless-stopped", "environment": {"HOMEPORT_HTTP": http},
-            "group_add": [name, "etcd-client"],
+            "group_add": [name if number > 1 else f"{region}-node", "etcd-client"],
             "command": ["homeportd", "--region", region, "--role", "node", "--node", str(number)],
             "volumes": [f"config:{CONFIG}:ro",
                         f"{name}:/data" if number > 1 else f"{region}:/data/{region}"],
