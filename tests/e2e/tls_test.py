@@ -21,7 +21,7 @@ import sys
 import cluster as c
 import wire
 import zmtp
-from outside_ca import OutsideCa
+from outside_ca import OutsideCa, openssl
 from secure_cluster import REFUSED, SecureCluster
 from stunnel import tunnels
 from tls_probes import (Probes, connect, has_ended, is_listening, is_served, ports_of_process,
@@ -330,6 +330,18 @@ def outside_ca():
         replica = probes.port("sh-replica-1", "replica")
         for holder in (ca.issue("expired", identities["admin"], days=-1), ca.issue("nameless")):
             probes.check_refused(replica, probes.context(holder), "certificate")
+
+        # A second CA is trusted beside the first, until the deny list names it.
+        second = OutsideCa(pathlib.Path(cluster.root, "second"))
+        context = probes.context(second.issue("admin", identities["admin"]))
+        replace_file(probes.ca, probes.ca.read_bytes() + second.root.read_bytes())
+        c.wait_for("the second CA is trusted", lambda: is_served(replica, context))
+        with dealer(replica, context) as sock:
+            fingerprint = openssl("x509", "-in", second.root, "-noout", "-fingerprint", "-sha256")
+            cluster.run("cert", "deny", fingerprint.decode().strip())
+            c.wait_for("the connection of a denied CA's holder ends", lambda: has_ended(sock))
+        probes.check_refused(replica, context, "certificate")
+        cluster.delivers("denial")
 
 
 # ---- limits
