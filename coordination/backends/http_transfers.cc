@@ -14,6 +14,8 @@ namespace {
 
 constexpr size_t kBodyBytesMax = 16 << 20;
 constexpr long kConnectTimeoutMs = 1000;
+// This includes the handshake. If a busy member gets too little time, the retries keep it busy.
+constexpr long kConnectWithTlsTimeoutMs = 4000;
 
 int MsOf(core::Duration time) {
   const auto ms = std::chrono::ceil<std::chrono::milliseconds>(time).count();
@@ -108,7 +110,8 @@ HttpTransfers::Id HttpTransfers::Begin(const std::string& url, std::string body,
     curl_easy_setopt(easy, CURLOPT_MAXLIFETIME_CONN, std::max<long>(1, since.count()));
   }
   curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
-  curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, kConnectTimeoutMs);
+  curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS,
+                   url.starts_with("https://") ? kConnectWithTlsTimeoutMs : kConnectTimeoutMs);
   curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, static_cast<long>(MsOf(timeout)));
   CHECK(curl_multi_add_handle(multi_, easy) == CURLM_OK, "a new transfer is taken");
   const Id id = transfer->id;

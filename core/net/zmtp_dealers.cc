@@ -305,6 +305,16 @@ Status ZmtpDealers::Connect(Link link, const std::string& endpoint, const Expect
   return {};
 }
 
+void ZmtpDealers::RetryNow(Link link) {
+  const auto known = impl_->peers.find(link);
+  if (known == impl_->peers.end() || known->second.is_up()) return;
+  Peer& peer = known->second;
+  if (impl_->tls != nullptr && peer.connection && peer.connection->is_connected) return;
+  impl_->Close(peer);
+  peer.next_try = Instant();
+  peer.retry_after = kRetryAfter;
+}
+
 void ZmtpDealers::Disconnect(Link link) {
   const auto known = impl_->peers.find(link);
   if (known == impl_->peers.end()) return;

@@ -61,6 +61,9 @@ class ZmtpDealers {
   Status Connect(Link link, const std::string& endpoint);
   // With TLS, the server's certificate must be as expected.
   Status Connect(Link link, const std::string& endpoint, const ExpectedPeer& expected);
+  // If the link is not up, starts a new attempt with the next Flush. A TLS handshake with a peer
+  // that has accepted the connection goes on instead, because a busy peer may need seconds for it.
+  void RetryNow(Link link);
   // Also drops what came from it and was not received yet.
   void Disconnect(Link link);
   std::vector<Link> links() const;

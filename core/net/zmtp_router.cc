@@ -38,6 +38,9 @@ constexpr uint64_t kHandshakes = UINT64_MAX;
 // A step of a TLS handshake costs about as much as a hundred requests. A crowd that connects at
 // once must not hold up the peers that are connected.
 constexpr int kHandshakeStepsPerLook = 2;
+// An owner whose iterations are long takes more steps, so that its peers do not wait for seconds:
+// for a quarter of the time since the last ones, up to this limit.
+constexpr Duration kHandshakesPerLookMax = std::chrono::milliseconds(10);
 
 struct Connection {
   Connection(int descriptor, const ZmtpRouterOptions& options)
@@ -138,6 +141,7 @@ struct ZmtpRouter::Impl {
   const int handshakes_of;  // An epoll of the connections that are opening, inside `events_of`.
   StrangerList strangers;
   uint64_t tls_generation = 0;
+  Instant handshakes_stepped_at = SteadyNow();
   Pollable pollable;
   std::unordered_map<uint64_t, Connection> connections;
   std::unordered_map<PeerId, uint64_t> numbers;
@@ -249,8 +253,14 @@ bool ZmtpRouter::Impl::MakeRoomForStranger() {
 
 void ZmtpRouter::Impl::StepHandshakes() {
   std::array<epoll_event, kHandshakeStepsPerLook> ready{};
-  const int count = ::epoll_wait(handshakes_of, ready.data(), kHandshakeStepsPerLook, 0);
-  for (int i = 0; i < count; ++i) Handle(ready.at(i));
+  const Instant begun = SteadyNow();
+  const Instant end = begun + std::min((begun - handshakes_stepped_at) / 4, kHandshakesPerLookMax);
+  int count = 0;
+  do {
+    count = ::epoll_wait(handshakes_of, ready.data(), kHandshakeStepsPerLook, 0);
+    for (int i = 0; i < count; ++i) Handle(ready.at(i));
+    handshakes_stepped_at = SteadyNow();
+  } while (count == kHandshakeStepsPerLook && handshakes_stepped_at < end);
 }
 
 // Begins ZMTP, in clear text or after the TLS handshake.

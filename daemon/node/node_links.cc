@@ -67,8 +67,7 @@ void NodeLinks::Heard(Instant now, NodeNumber node) {
   const auto peer = peers_.find(node);
   if (peer == peers_.end() || ConnectionTo(node) != 0 || now < peer->second.retry_at) return;
   peer->second.retry_at = now + kRetryEvery;
-  sockets_.Disconnect(node.value());
-  ConnectAll(endpoints_, &sockets_);
+  sockets_.RetryNow(node.value());
   const std::lock_guard lock(mutex_);
   to_retry_.insert(node);
   wakeup_.Wake();
@@ -122,11 +121,8 @@ void NodeLinks::SendHeartbeats() {
     const Instant now = core::SteadyNow();
     {
       const std::lock_guard lock(mutex_);
-      for (const NodeNumber node : to_retry_) {
-        if (sockets.ConnectionOf(node.value()) == 0) sockets.Disconnect(node.value());
-      }
-      if (endpoints != endpoints_ || !to_retry_.empty())
-        ConnectAll(endpoints = endpoints_, &sockets);
+      for (const NodeNumber node : to_retry_) sockets.RetryNow(node.value());
+      if (endpoints != endpoints_) ConnectAll(endpoints = endpoints_, &sockets);
       to_retry_.clear();
       if (next_) {
         beat = std::exchange(next_, std::nullopt);

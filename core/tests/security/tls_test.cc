@@ -479,6 +479,16 @@ TEST_F(TlsRouterTest, MessagesOfEverySizeArriveWhole) {
   }
 }
 
+TEST_F(TlsRouterTest, RetryingALinkDoesNotAbortItsHandshake) {
+  Listen();
+  Dealer* const dealer = Connect(OpenAs("client", Admin()));
+  ASSERT_TRUE(RunUntil([&] {
+    if (router_->connections() > 0) dealer->links.RetryNow(kLink);
+    return dealer->links.HasRoom(kLink);
+  }));
+  EXPECT_EQ(dealer->links.ConnectionOf(kLink), 1U);
+}
+
 TEST_F(TlsRouterTest, ADealerSocketUsesTheTlsOfItsContext) {
   Listen();
   Context context(OpenAs("client", Admin()));
