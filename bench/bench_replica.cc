@@ -5,10 +5,14 @@
 #include <sys/prctl.h>
 
 #include <atomic>
+#include <chrono>
 #include <cstdio>
+#include <utility>
 
-#include "bench/bench_tls.h"
 #include "core/io/files.h"
+#include "core/tls/certificates.h"
+#include "core/tls/security.h"
+#include "core/tls/tls.h"
 #include "quorum_queue/server/identity.h"
 #include "quorum_queue/server/replica_server.h"
 
@@ -21,13 +25,47 @@ void Stop(int) {
   g_stop = true;
 }
 
+constexpr const char* kBench = "bench";  // The name of the cluster and of its region.
+constexpr std::chrono::days kLifetime{7};
+
+std::string StemOf(const std::string& dir, core::Role role) {
+  return dir + '/' + std::string(core::RoleName(role));
+}
+
+core::Status UseCertificate(const std::string& dir, core::Role role) {
+  const std::string stem = StemOf(dir, role);
+  core::Security security;
+  ASSIGN_OR_RETURN(security.tls,
+                   core::Tls::Open({{dir + "/ca.crt", stem + ".crt", stem + ".key"}}));
+  core::SetProcessSecurity(std::move(security));
+  return {};
+}
+
 }  // namespace
+
+core::Status UseNewBenchCertificates(const std::string& dir) {
+  RETURN_IF_ERROR(core::MakeDirectories(dir));
+  const core::CertifiedKey authority = core::NewAuthority(kBench, kLifetime);
+  RETURN_IF_ERROR(core::WriteFileAtomically(dir + "/ca.crt", authority.certificate));
+  for (const core::Role role : {core::Role::kNode, core::Role::kReplica}) {
+    ASSIGN_OR_RETURN(
+        const core::CertifiedKey issued,
+        core::IssueCertificate(authority, {kBench, kBench, role, kBench}, {}, kLifetime));
+    const std::string stem = StemOf(dir, role);
+    RETURN_IF_ERROR(core::WriteFileAtomically(stem + ".crt", issued.certificate));
+    RETURN_IF_ERROR(core::WriteFileAtomically(stem + ".key", issued.key, core::Readers::kOwner));
+  }
+  return UseCertificate(dir, core::Role::kNode);
+}
 
 int RunBenchReplica(const std::string& dir, const std::string& endpoint) {
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);
   ::signal(SIGTERM, Stop);
   ::signal(SIGINT, SIG_IGN);  // the parent ends us
-  if (const core::Status secured = UseBenchReplicaCertificate(dir + "/.."); !secured.ok()) {
+  const core::Status secured = core::Exists(dir + "/../ca.crt")
+                                   ? UseCertificate(dir + "/..", core::Role::kReplica)
+                                   : core::Status();
+  if (!secured.ok()) {
     std::fprintf(stderr, "replica: %s\n", secured.ToString().c_str());
     return 1;
   }

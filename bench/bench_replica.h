@@ -12,6 +12,10 @@
 
 namespace homeport::bench {
 
+// Writes a CA and certificates into `dir`, and makes this process connect with the writer's. The
+// replicas in directories below `dir` then require TLS.
+core::Status UseNewBenchCertificates(const std::string& dir);
+
 // Serves the formatted replica directory `dir` at `endpoint` until SIGTERM, or until the parent
 // process ends. Returns the exit code.
 int RunBenchReplica(const std::string& dir, const std::string& endpoint);

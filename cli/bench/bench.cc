@@ -5,7 +5,6 @@
 #include <filesystem>
 
 #include "bench/bench_replica.h"
-#include "bench/bench_tls.h"
 #include "bench/messages_bench.h"
 #include "bench/migrations_bench.h"
 #include "bench/queue_bench.h"

@@ -166,7 +166,8 @@ Result<std::string> CertStore::Deny(const std::string& what) const {
     ASSIGN_OR_RETURN(const auto certificates, core::DescribeCertificates(text, what));
     const core::CertificateInfo& denied = certificates.front();
     if (denied.is_ca) {
-      return Status::BadRequest(what + " is a CA; to deny all that it has signed, give its fingerprint");
+      return Status::BadRequest(what +
+                                " is a CA; to deny all that it has signed, give its fingerprint");
     }
     entry = denied.fingerprint +
             (denied.identity ? "  # " + core::FormatIdentity(*denied.identity) : "");

@@ -1,6 +1,7 @@
 // EtcdLogin keeps the token with which requests to an etcd with user authentication are made.
 //
-// It reads the password file at each login, so a changed password needs no restart. Not thread safe.
+// It reads the password file at each login, so a changed password needs no restart.
+// Not thread safe.
 #pragma once
 
 #include <string>

@@ -36,7 +36,7 @@ struct Verdict {
   core::Status status;
   std::optional<core::TokenLease> lease = {};  // Set if a token has allowed the request.
   bool may_read_bodies = true;
-  // Set if the request must be recorded. Unless it is refused, the outcome is still to be filled in.
+  // Set if the request must be recorded. Only a refusal has its outcome filled in.
   std::optional<core::AuditRecord> audit = {};
 };
 

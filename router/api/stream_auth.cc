@@ -37,7 +37,7 @@ RequestBody LookUpOf(const core::Claims& claims, core::SubjectForm form) {
 }  // namespace
 
 void StreamSession::RequireToken(Instant now, core::Authenticator* tokens) {
-  auth_.emplace();
+  auth_ = Auth();
   auth_->tokens = tokens;
   auth_->ends_at = now + kAuthenticateWithin;
 }

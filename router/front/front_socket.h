@@ -3,7 +3,7 @@
 // read.
 //
 // Asio's own TLS stream keeps about 70 KiB of buffers for every connection. This one keeps a small
-// buffer while it waits. As with any Asio stream, one read and one write may be in progress at once,
+// buffer while it waits. As with any Asio stream, one read and one write may be in flight at once,
 // and the socket may be moved only while there is neither.
 #pragma once
 

@@ -176,7 +176,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     return status;
   }
   std::string_view TokenOf(const Request& head) const {
-    // Even a frontend without [auth] passes it on, because the home may have turned that on already.
+    // Even a frontend without [auth] passes it on, because the home may have [auth] already.
     return BearerTokenOf(View(head[http::field::authorization]));
   }
   // The record leaves the path out, because a careless client may have put a token there.
