@@ -21,8 +21,8 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "e2e"))
 
-import cluster as c  # noqa: E402
-from secure_cluster import SecureCluster  # noqa: E402
+import cluster as c  # type: ignore[import]  # noqa: E402
+from secure_cluster import SecureCluster  # type: ignore[import]  # noqa: E402
 
 ROUNDS = 5
 CLIENTS = 10_000
