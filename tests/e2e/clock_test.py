@@ -71,7 +71,7 @@ def leave_undelivered_messages(cluster, homes):
 
 def leave_expired_message(cluster):
     cluster.run("send", "--from", "sender", "--to", "reader", "delivered")
-    c.wait_for("the reader has a message", lambda: texts(cluster, "reader"))
+    c.wait_for("the reader has the message", lambda: "delivered" in texts(cluster, "reader"))
     token = cluster.json("sync", "reader", "--device", 1)["snapshot"]
     cluster.run("sync", "reader", "--device", 1, "--snapshot", token)
     c.wait_for("all regions are equal", cluster.equal)
