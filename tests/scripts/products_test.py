@@ -48,7 +48,8 @@ class ProductsTest(unittest.TestCase):
         linked = set(re.findall(r"libhomeport_(\w+?)(?:_schemas)?\.a", command))
         self.assertEqual(linked - {"life", "core_flags"}, {
             "router_client", "router_wire", "core_messaging_model", "core_messaging_values",
-            "core_net", "core_io", "core_store", "core_config", "core"})
+            "core_net", "core_tls", "core_security", "core_io", "core_store", "core_config",
+            "core"})
         for program in ("homeport-life", "compat-client-program"):
             self.assertNotIn("rocksdb", link_command_of(program))
         self.assertIn("rocksdb", link_command_of("homeportd"))
