@@ -2,7 +2,7 @@
 """The cost of TLS and tokens: `HOMEPORT_BIN=build/bin bench/secure.py [ratios] [crowd]`.
 
 `ratios` alternates plain and secure runs of `homeport bench`, and prints the median of their
-ratios. `crowd` connects 10,000 WebSockets at once while one user keeps sending, and prints that
+ratios. `crowd` connects 10,000 WebSockets while one user keeps sending, and prints that
 user's waits and the daemon's memory per connection.
 """
 
@@ -26,6 +26,9 @@ from secure_cluster import SecureCluster  # type: ignore[import]  # noqa: E402
 
 ROUNDS = 5
 CLIENTS = 10_000
+# One process plays all clients. With more handshakes at once, it would answer each one later than a
+# real client does, and the server would close them as silent.
+CONNECTING_MAX = 1000
 IN_REGION = "--from sh --to sh --seconds 4"
 MEASURES = (
     ("messages/s", f"messages --inflight 4096 --senders 256 {IN_REGION}", "messages_per_s"),
@@ -81,7 +84,13 @@ def hold_crowd(address: str, tls: ssl.SSLContext, greeting: list[dict[str, objec
     frames = b"".join(b"\x81\xfe" + len(text).to_bytes(2) + bytes(4) + text for text in texts)
 
     async def hold() -> None:
-        writers = await asyncio.gather(*(connect(address, tls, frames) for _ in range(CLIENTS)))
+        turn = asyncio.Semaphore(CONNECTING_MAX)
+
+        async def in_turn() -> asyncio.StreamWriter:
+            async with turn:
+                return await connect(address, tls, frames)
+
+        writers = await asyncio.gather(*(in_turn() for _ in range(CLIENTS)))
         connected.set()
         await asyncio.gather(*(writer.wait_closed() for writer in writers))
 
