@@ -34,7 +34,7 @@ std::string Ms(Clock::duration duration) {
 }
 
 Status NotAsTold(const std::string& what) {
-  return Status::Unavailable("not as told: " + what);
+  return Status::Unavailable("the demo did not go as described: " + what);
 }
 
 class Demo {
@@ -87,10 +87,10 @@ class Demo {
 
 Status Demo::Play() {
   Print(
-      "Homeport lets one messaging backend live in several datacenters, called regions. Every user "
-      "has one");
+      "Homeport runs one messaging backend in several datacenters, called regions. Every user has "
+      "one");
   Print(
-      "home region; what is accepted there is on 2 of 3 disks, and all other regions replay it in "
+      "home region, which commits each write on 2 of 3 disks. All other regions replay it in "
       "order.");
   Status status = StartCluster();
   for (auto chapter : {&Demo::CreateUsers, &Demo::InsideARegion, &Demo::AcrossRegions,
@@ -107,7 +107,9 @@ Status Demo::Play() {
   RETURN_IF_ERROR(cluster_->Stop());
   if (format_ == Format::kJson) PrintJson({{"chapters", chapters_}});
   Print("");
-  Print("All of it was so, and all of it is stopped and removed. A cluster that stays:");
+  Print(
+      "Every step passed, and the demo's cluster is stopped and deleted. To start your own "
+      "cluster:");
   Print("");
   Print("   build/bin/homeport up --data ./cluster --nodes 3 --detach");
   Print("   export HOMEPORT_CONFIG=$PWD/cluster/cluster.toml");
@@ -146,7 +148,7 @@ Result<std::string> Demo::Run(const std::string& command) {
   const std::string line = fmt::format("{} {} --config {} 2>{}", ProgramPath("homeport"), command,
                                        cluster_->config().file, errors);
   std::FILE* const output = ::popen(line.c_str(), "r");
-  if (output == nullptr) return NotAsTold("no process could be started");
+  if (output == nullptr) return NotAsTold("cannot start a process");
   std::string last;
   char buffer[4096];
   while (std::fgets(buffer, sizeof buffer, output) != nullptr) last = buffer;
@@ -165,24 +167,23 @@ Status Demo::StartCluster() {
   up.make.nodes = 3;
   ASSIGN_OR_RETURN(cluster_, TemporaryCluster::Start(up));
   RETURN_IF_ERROR(Connect());
-  Tell(
-      fmt::format("Each has three zones, with a node and a queue replica in each zone. All are "
-                  "ready after {}.",
-                  Ms(Clock::now() - begun)));
+  Tell(fmt::format(
+      "Each region has three zones, each with a node and a queue replica. All were ready after {}.",
+      Ms(Clock::now() - begun)));
   return {};
 }
 
 Result<Demo::Receiver> Demo::Create(const std::string& name, const std::string& home) {
   const auto begun = Clock::now();
   ASSIGN_OR_RETURN(auto user, client_->Create(AccountKind::kUser, name, home));
-  Tell(fmt::format("{:<6} at home in {}   user number {}, created in {}", name, user.home_region,
+  Tell(fmt::format("{:<6} has home region {} and user id {}, created in {}", name, user.home_region,
                    user.uin.value(), Ms(Clock::now() - begun)));
-  if (user.home_region != home) return NotAsTold(name + " has another home");
+  if (user.home_region != home) return NotAsTold(name + " has the wrong home region");
   return Receiver{user, ""};
 }
 
 Status Demo::CreateUsers() {
-  Chapter("Users, each with a home: only there its data is written");
+  Chapter("Each user has a home region, and only that region writes the user's data");
   ASSIGN_OR_RETURN(alice_, Create("alice", "sh"));
   ASSIGN_OR_RETURN(bob_, Create("bob", "sh"));
   ASSIGN_OR_RETURN(carol_, Create("carol", "hk"));
@@ -205,8 +206,8 @@ Result<std::vector<router::SyncedMessage>> Demo::Receive(Receiver* receiver, siz
   const auto deadline = Clock::now() + kPatience;
   while (messages.size() < count) {
     if (Clock::now() > deadline) {
-      return NotAsTold(
-          fmt::format("{} has {} of {} messages", receiver->user.name, messages.size(), count));
+      return NotAsTold(fmt::format("{} received only {} of {} messages", receiver->user.name,
+                                   messages.size(), count));
     }
     ASSIGN_OR_RETURN(auto page, client_->Sync(receiver->user.uin, receiver->snapshot, {},
                                               std::chrono::seconds(1)));
@@ -214,7 +215,7 @@ Result<std::vector<router::SyncedMessage>> Demo::Receive(Receiver* receiver, siz
     for (auto& message : page.messages) messages.push_back(std::move(message));
   }
   if (messages.size() > count)
-    return NotAsTold(receiver->user.name + " has more messages than were sent");
+    return NotAsTold(receiver->user.name + " received more messages than were sent");
   return messages;
 }
 
@@ -224,10 +225,10 @@ Status Demo::SendAndReceive(Receiver& from, Receiver* to, const std::string& bod
   RETURN_IF_ERROR(Send(from.user, to->user, body, &accepted));
   ASSIGN_OR_RETURN(const auto messages, Receive(to, 1));
   if (messages[0].body != body || messages[0].sender_name != from.user.name) {
-    return NotAsTold("another message arrived");
+    return NotAsTold("an unexpected message arrived");
   }
   Tell(fmt::format("{} -> {}: \"{}\"", from.user.name, to->user.name, body));
-  Tell(fmt::format("{} accepted it after {}: on 2 of 3 disks. {} had it in {} after {}.",
+  Tell(fmt::format("{} committed it on 2 of 3 disks after {}. {} received it in {} after {}.",
                    from.user.home_region, Ms(accepted), to->user.name, to->user.home_region,
                    Ms(Clock::now() - begun)));
   return {};
@@ -244,7 +245,7 @@ Status Demo::AcrossRegions() {
 }
 
 Status Demo::WrongRegion() {
-  Chapter("A client of alice connects in the wrong region, ca");
+  Chapter("alice's client connects to the wrong region, ca");
   std::vector<std::string> moves;
   router::ClientOptions options;
   options.timeout = kPatience;
@@ -252,7 +253,8 @@ Status Demo::WrongRegion() {
   options.homes_from_ids = false;
   options.on_moved = [&](const std::string& from, const std::string& to, core::Uin) {
     moves.push_back(fmt::format(
-        "{} answered MOVED: alice is at home in {}; the client went there by itself.", from, to));
+        "{} returned MOVED, because alice's home is {}. The client went there automatically.", from,
+        to));
   };
   ASSIGN_OR_RETURN(const auto wrong, ConnectTo(cluster_->config(), std::move(options)));
   for (const char* body : {"sent by way of ca", "sent straight home"}) {
@@ -261,15 +263,17 @@ Status Demo::WrongRegion() {
         wrong->Send(alice_.user.uin, wrong->NewClientMessageId(), bob_.user.uin, false, body)
             .status());
     Tell(fmt::format("alice -> bob: \"{}\"", body));
-    Tell(moves.size() > before ? moves.back() : "No one had to tell it again: it remembers.");
+    Tell(moves.size() > before
+             ? moves.back()
+             : "The client remembered alice's home, so it needed no second redirect.");
   }
   if (moves.size() != 1)
-    return NotAsTold(fmt::format("the client was sent home {} times, not once", moves.size()));
+    return NotAsTold(fmt::format("the client was redirected {} times, not once", moves.size()));
   return Receive(&bob_, 2).status();
 }
 
 Status Demo::OneGroup() {
-  Chapter("A group with a member in every region: a message crosses to each region once");
+  Chapter("A group has members in every region, and its message crosses to each region only once");
   ASSIGN_OR_RETURN(const AccountView group, client_->Create(AccountKind::kGroup, "harbour", "hk"));
   for (const Receiver* member : {&alice_, &bob_, &carol_, &dave_}) {
     RETURN_IF_ERROR(client_->Join(group.uin, member->user.uin).status());
@@ -277,13 +281,14 @@ Status Demo::OneGroup() {
   const auto begun = Clock::now();
   Clock::duration accepted{};
   RETURN_IF_ERROR(Send(alice_.user, group, "ship ahoy", &accepted));
-  Tell("alice -> group harbour (at home in hk): \"ship ahoy\"");
+  Tell("alice -> group harbour (home region hk): \"ship ahoy\"");
   for (Receiver* member : {&bob_, &carol_, &dave_}) {
     ASSIGN_OR_RETURN(const auto messages, Receive(member, 1));
     if (messages[0].body != "ship ahoy" || messages[0].group != group.uin)
-      return NotAsTold("another message arrived");
-    Tell(fmt::format("{:<6} had it in {} after {}, as number {} of the group", member->user.name,
-                     member->user.home_region, Ms(Clock::now() - begun), messages[0].group_seq));
+      return NotAsTold("an unexpected message arrived");
+    Tell(fmt::format("{:<6} received it in {} after {}, at position {} in the group",
+                     member->user.name, member->user.home_region, Ms(Clock::now() - begun),
+                     messages[0].group_seq));
   }
   return {};
 }
@@ -296,7 +301,7 @@ Result<pid_t> Demo::PidOfReplica(const std::string& region, int replica) {
         return process.pid;
     }
   }
-  return NotAsTold(fmt::format("no replica {} of {} in up.json", replica, region));
+  return NotAsTold(fmt::format("up.json lists no replica {} of {}", replica, region));
 }
 
 Status Demo::AwaitReplicaBack(const std::string& region, int replica, pid_t old) {
@@ -304,24 +309,26 @@ Status Demo::AwaitReplicaBack(const std::string& region, int replica, pid_t old)
   while (Clock::now() < deadline) {
     ASSIGN_OR_RETURN(const pid_t pid, PidOfReplica(region, replica));
     if (pid != 0 && pid != old) {
-      Tell(fmt::format("The supervisor has started it again as process {}, with its data.", pid));
+      Tell(fmt::format("The supervisor restarted the replica as process {}, with its data intact.",
+                       pid));
       return {};
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
-  return NotAsTold("the killed replica was not started again");
+  return NotAsTold("the killed replica was not restarted");
 }
 
 Status Demo::KillAReplica() {
-  Chapter("A replica dies while messages flow: kill -9");
+  Chapter("A replica is killed while messages flow");
   ASSIGN_OR_RETURN(const pid_t victim, PidOfReplica("sh", 2));
   Clock::duration slowest{}, accepted{};
   const auto begun = Clock::now();
   for (int i = 0; i < kFloodMessages; ++i) {
     if (i == kKillAfter) {
       if (::kill(victim, SIGKILL) != 0) return NotAsTold("replica 2 of sh could not be killed");
-      Tell(fmt::format("After {} messages from alice to carol: kill -9 {}, replica 2 of sh.", i,
-                       victim));
+      Tell(fmt::format(
+          "After {} messages from alice to carol, the demo runs kill -9 {} on replica 2 of sh.", i,
+          victim));
     }
     RETURN_IF_ERROR(Send(alice_.user, carol_.user, fmt::format("message {}", i), &accepted));
     slowest = std::max(slowest, accepted);
@@ -330,11 +337,11 @@ Status Demo::KillAReplica() {
   ASSIGN_OR_RETURN(const auto messages, Receive(&carol_, kFloodMessages));
   for (int i = 0; i < kFloodMessages; ++i) {
     if (messages[i].body != fmt::format("message {}", i))
-      return NotAsTold(fmt::format("message {} is not in its place", i));
+      return NotAsTold(fmt::format("message {} arrived out of order", i));
   }
-  Tell(fmt::format("All {} were accepted, one after the other, in {}; the slowest took {}.",
+  Tell(fmt::format("All {} messages were accepted, one at a time, in {}. The slowest took {}.",
                    kFloodMessages, Ms(took), Ms(slowest)));
-  Tell("carol has every one in hk, once, in order: two of three disks are enough.");
+  Tell("carol received each one in hk exactly once and in order, because 2 of 3 disks are enough.");
   return AwaitReplicaBack("sh", 2, victim);
 }
 
@@ -362,17 +369,17 @@ Status Demo::LoseAZone() {
   ASSIGN_OR_RETURN(const auto messages, Receive(&carol_, sent));
   for (int i = 0; i < sent; ++i) {
     if (messages[i].body != fmt::format("note {}", i)) {
-      return NotAsTold(fmt::format("note {} is not in its place", i));
+      return NotAsTold(fmt::format("note {} arrived out of order", i));
     }
   }
   ASSIGN_OR_RETURN(const router::RegionReport after, client_->ReportOf("sh"));
   const auto successor = std::ranges::find_if(after.nodes, leads);
   if (successor == after.nodes.end() || successor->zone == primary->zone) {
-    return NotAsTold("no other node has taken over alice's shard");
+    return NotAsTold("no other node was promoted to primary of alice's shard");
   }
-  Tell(fmt::format("The node in zone sh/{} took over by itself. The longest wait was {}.",
+  Tell(fmt::format("The node in zone sh/{} was promoted automatically. The longest wait was {}.",
                    successor->zone, Ms(slowest)));
-  Tell(fmt::format("carol has all {} messages, each once and in order.", sent));
+  Tell(fmt::format("carol received all {} messages, each once and in order.", sent));
   return Run("zone start " + zone).status();
 }
 
@@ -385,61 +392,60 @@ Status Demo::SendNumbered(int begin, int end) {
 }
 
 Status Demo::LoseARegion() {
-  Chapter("A whole datacenter is lost, and another one goes on for it");
+  Chapter("A whole region is lost, and its users fail over to another region");
   RETURN_IF_ERROR(SendNumbered(0, kLostAfter));
-  Tell(fmt::format("alice, at home in sh, has sent {} letters to carol. Now sh loses its power.",
+  Tell(fmt::format("alice, whose home is sh, has sent {} letters to carol. Now sh loses power.",
                    kLostAfter));
   RETURN_IF_ERROR(Run("region kill sh").status());
-  RETURN_IF_ERROR(SendAndReceive(carol_, &dave_, "do you hear anything of sh?"));
-  Tell("hk and ca need nothing of sh. It does not come back soon, so its operator decides:");
+  RETURN_IF_ERROR(SendAndReceive(carol_, &dave_, "have you heard from sh?"));
+  Tell(
+      "hk and ca keep working without sh. It will not be back soon, so an operator fails it over:");
   const auto begun = Clock::now();
   RETURN_IF_ERROR(
       Run("region failover apply sh --to hk --confirm=sh --max-missing 1000000").status());
   RETURN_IF_ERROR(SendNumbered(kLostAfter, kMessagesOfTheLost));
-  Tell(
-      fmt::format("alice's client found her new home, hk, by itself, and {} letters more are "
-                  "accepted {} after the command.",
-                  kMessagesOfTheLost - kLostAfter, Ms(Clock::now() - begun)));
+  Tell(fmt::format(
+      "alice's client found her new home, hk, and sent {} more letters within {} of the command.",
+      kMessagesOfTheLost - kLostAfter, Ms(Clock::now() - begun)));
   return {};
 }
 
 Status Demo::GetItBack() {
-  Chapter("It comes back: what only its disks had is read, and its users go home");
+  Chapter("The region returns: its unreplicated writes are reconciled, and its users move back");
   for (const char* command : {"region rejoin sh", "region failback sh"}) {
     ASSIGN_OR_RETURN(const std::string said, Run(command));
     Tell(said);
   }
   RETURN_IF_ERROR(Connect());
   ASSIGN_OR_RETURN(const auto alice, client_->Show(alice_.user.uin));
-  if (!alice || alice->home_region != "sh") return NotAsTold("alice is not at home in sh");
+  if (!alice || alice->home_region != "sh") return NotAsTold("alice's home is not sh");
   ASSIGN_OR_RETURN(const auto messages, Receive(&carol_, kMessagesOfTheLost));
   std::map<std::string, int> seen;
   for (const auto& message : messages) ++seen[message.body];
   for (int i = 0; i < kMessagesOfTheLost; ++i) {
     if (seen[fmt::format("letter {}", i)] != 1) {
       return NotAsTold(
-          fmt::format("carol has letter {} {} times", i, seen[fmt::format("letter {}", i)]));
+          fmt::format("carol received letter {} {} times", i, seen[fmt::format("letter {}", i)]));
     }
   }
-  Tell(fmt::format("carol has all {} letters, each once, whichever region accepted them.",
+  Tell(fmt::format("carol received all {} letters exactly once, whichever region accepted them.",
                    kMessagesOfTheLost));
   return {};
 }
 
 Status Demo::AllTheSame() {
-  Chapter("Do all regions hold the same?");
+  Chapter("Do all regions hold the same data?");
   VerifyOptions options;
   options.timeout = kPatience;
   ASSIGN_OR_RETURN(const ClusterConfig config, core::LoadClusterConfig(cluster_->config().file));
   ASSIGN_OR_RETURN(const VerifyReport report, Verify(*client_, config, options));
   if (!report.differences.empty())
     return NotAsTold(fmt::format("{} tables differ", report.differences.size()));
-  if (report.rows == 0) return NotAsTold("the regions hold nothing");
-  Tell(
-      fmt::format("Yes: {} entries are replayed everywhere, and a digest of each of {} tables is "
-                  "the same in sh, hk",
-                  FormatCount(report.entries), report.tables));
-  Tell(fmt::format("and ca ({} rows each). `homeport verify` asks this of any cluster.",
+  if (report.rows == 0) return NotAsTold("the regions hold no rows");
+  Tell(fmt::format(
+      "Yes. All regions have applied {} entries, and the digests of all {} tables match in sh, hk",
+      FormatCount(report.entries), report.tables));
+  Tell(fmt::format("and ca ({} rows each). `homeport verify` runs this check on any cluster.",
                    FormatCount(report.rows)));
   return {};
 }
