@@ -23,15 +23,15 @@ Status ServeCoordinator(core::Context& context, const core::ClusterConfig& confi
   const core::RegionConfig* own = config.FindRegion(region);
   if (!region.empty() && (own == nullptr || own->store.kind != core::CoordinationKind::kEmbedded)) {
     return Status::BadRequest(
-        fmt::format("--region is not for --role coordinator, unless the region has [region.store] "
-                    "kind = \"embedded\" in {}",
+        fmt::format("--role coordinator takes --region only if the region has [region.store] kind "
+                    "= \"embedded\" in {}",
                     config.file));
   }
   const core::CoordinationConfig& store = own != nullptr ? own->store : config.coordination;
   if (store.kind != core::CoordinationKind::kEmbedded) {
-    return Status::BadRequest(
-        fmt::format("--role coordinator is for [coordination] kind = \"embedded\"; {} has \"{}\"",
-                    config.file, core::KindName(config.coordination.kind)));
+    return Status::BadRequest(fmt::format(
+        "--role coordinator needs [coordination] kind = \"embedded\", but {} has \"{}\"",
+        config.file, core::KindName(config.coordination.kind)));
   }
   const std::string dir = own != nullptr ? coordination::CoordinationDirectory(config, *own)
                                          : coordination::CoordinationDirectory(config);

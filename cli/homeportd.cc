@@ -89,8 +89,8 @@ Status FormatIfNew(const quorum_queue::ReplicaServerOptions& options,
   if (core::Exists(options.dir + "/IDENTITY")) return {};
   if (told_new && standing == router::GroupStanding::kMember) {
     return Status::BadRequest(
-        fmt::format("--new: {} is of a group that was added, so its disk is lost: start it with "
-                    "--replace",
+        fmt::format("--new: {} belongs to a replica group that was already added, so its disk was "
+                    "lost; start it with --replace",
                     options.dir));
   }
   if (!told_new && standing != router::GroupStanding::kNew) return {};
@@ -166,7 +166,8 @@ Status ReplicaHost::StartAnew() {
   server.reset();
   ASSIGN_OR_RETURN(const std::string done,
                    quorum_queue::FormatForReplace(options_.dir, options_.expected, old));
-  core::LogWarn("replaced", {{"what", done}, {"why", "its directory was an old copy"}});
+  core::LogWarn("replaced",
+                {{"what", done}, {"why", "its directory was restored from an old copy"}});
   ASSIGN_OR_RETURN(server, quorum_queue::ReplicaServer::Open(options_));
   std::lock_guard lock(mutex_);
   server_ = std::move(server);
@@ -175,23 +176,23 @@ Status ReplicaHost::StartAnew() {
 
 core::Health ReplicaHost::Ready() const {
   std::lock_guard lock(mutex_);
-  if (server_ == nullptr) return {false, "starts anew"};
+  if (server_ == nullptr) return {false, "it is restarting"};
   switch (server_->phase()) {
     case quorum_queue::ReplicaPhase::kServing:
       if (std::string why = server_->WhyStalled(); !why.empty()) return {false, std::move(why)};
       // It still serves reads, and its group may have a quorum without it.
       return {true, server_->metrics().full.Value() > 0 ? kReadyButFull : ""};
     case quorum_queue::ReplicaPhase::kRecovering:
-      return {false,
-              std::string(core::kRecoveringWord) + ": restored from the two others of its group"};
+      return {false, std::string(core::kRecoveringWord) +
+                         ": it is being restored from the other two replicas of its group"};
     case quorum_queue::ReplicaPhase::kAmnesiac:
-      return {false, "its directory was put back from an old copy, and is given up"};
+      return {false, "its directory was restored from an old copy and is being discarded"};
     case quorum_queue::ReplicaPhase::kWaiting:
       break;
   }
   return {false,
-          "waits until its region's daemon, which may be down, knows that its directory is no old "
-          "copy; that daemon's log says more"};
+          "it is waiting for its region's daemon, which may be down, to confirm that its directory "
+          "is not an old copy; see that daemon's log"};
 }
 
 // Every client is a descriptor: as many as we may have.
@@ -237,13 +238,13 @@ Status CheckNodeOptions(const DaemonOptions& options, const core::ClusterConfig&
   }
   if (region.FindNode(options.node) != nullptr) return {};
   return Status::BadRequest(
-      fmt::format("--role node: also say which, with --node; {} has {}", region.name, numbers));
+      fmt::format("--role node also needs --node; {} has {}", region.name, numbers));
 }
 
 Status CheckOptions(const DaemonOptions& options, const core::ClusterConfig& config) {
   if (options.region.empty()) {
     return Status::BadRequest(
-        "which region? Name it with --region; only --role coordinator has none");
+        "name the region with --region; only --role coordinator runs without one");
   }
   if (config.FindRegion(options.region) == nullptr) {
     return Status::BadRequest(
@@ -255,30 +256,31 @@ Status CheckOptions(const DaemonOptions& options, const core::ClusterConfig& con
         std::pair{"--http", &options.http}}) {
     if (value->empty() != is_gateway) continue;
     return Status::BadRequest(
-        is_gateway ? fmt::format("--role gateway: also say where it listens, with {}", flag)
-                   : fmt::format("{} is for --role gateway; other roles listen where {} says", flag,
-                                 config.file));
+        is_gateway
+            ? fmt::format("--role gateway also needs a listen address in {}", flag)
+            : fmt::format("{} is for --role gateway; other roles listen on the addresses in {}",
+                          flag, config.file));
   }
   RETURN_IF_ERROR(CheckNodeOptions(options, config));
   const bool one_replica = options.role == "replica";
   if (one_replica && !RegionOf(options, config).FindReplica(options.replica)) {
-    return Status::BadRequest(
-        fmt::format("--role replica: also say which, with --replica; {} has {}", options.region,
-                    ReplicasText(RegionOf(options, config))));
+    return Status::BadRequest(fmt::format("--role replica also needs --replica; {} has {}",
+                                          options.region, ReplicasText(RegionOf(options, config))));
   }
   if (!one_replica && options.replace) {
     return Status::BadRequest("--replace is for --role replica: it gives one replica a new disk");
   }
   if (options.alone && !one_replica) {
-    return Status::BadRequest("--alone is for --role replica: others have a region");
+    return Status::BadRequest(
+        "--alone is for --role replica; the other roles always run as part of a region");
   }
   if (options.is_new && (!one_replica || options.replace)) {
-    return Status::BadRequest("--new is for --role replica, and not with --replace");
+    return Status::BadRequest("--new is for --role replica, and cannot be combined with --replace");
   }
   if (options.give_up.find_first_not_of("0123456789abcdef") != std::string::npos ||
       options.give_up.size() > 16) {
     return Status::BadRequest(
-        fmt::format("--replace {}: a disk id is up to 16 hex digits", options.give_up));
+        fmt::format("--replace {}: expected a disk id of up to 16 hex digits", options.give_up));
   }
   if (!one_replica && options.replica != 0) {
     return Status::BadRequest("--replica is for --role replica");

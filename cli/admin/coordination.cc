@@ -18,7 +18,8 @@ using coordination::StoreStatus;
 
 constexpr std::chrono::seconds kTimeout{5};
 constexpr std::string_view kHint =
-    "regions go on without it; `homeport status` shows its process, DIR/logs its log";
+    "the regions keep serving without the coordination store; `homeport status` shows its process, "
+    "and its log is in DIR/logs";
 
 Result<std::unique_ptr<BlockingStore>> Open(core::Context& context, const ClusterConfig& config) {
   ASSIGN_OR_RETURN(auto client, coordination::OpenCoordination(context, config));

@@ -48,7 +48,7 @@ Result<History> Load(const Globals& globals) {
 // "running", unless its command was killed.
 std::string StateOf(const JournalRecord& record) {
   if (!FellSilent(record, NowMs())) return std::string(core::JournalStateName(record.state));
-  return "not heard of since " + FormatTime(record.changed_at_ms);
+  return "no progress reported since " + FormatTime(record.changed_at_ms);
 }
 
 Json ToJson(const ClusterConfig& config, const JournalRecord& record) {
@@ -106,10 +106,10 @@ int List(const Globals& globals) {
 
 void PrintOne(const ClusterConfig& config, const JournalRecord& record) {
   PrintLine(fmt::format("{}  {}", record.number, Printable(record.kind + " " + record.what)));
-  PrintLine(fmt::format("  by {} with {}, kept by {}", Printable(record.by),
+  PrintLine(fmt::format("  run by {} with {}, stored in {}", Printable(record.by),
                         Printable(record.program), router::NamesOf(config, {record.writer})));
   const bool is_silent = FellSilent(record, NowMs());
-  PrintLine(fmt::format("  begun {}, {}{}", FormatTime(record.begun_at_ms), StateOf(record),
+  PrintLine(fmt::format("  started {}, {}{}", FormatTime(record.begun_at_ms), StateOf(record),
                         is_silent ? "" : " " + FormatTime(record.changed_at_ms)));
   for (const core::JournalCount& count : record.counts) {
     PrintLine(fmt::format("  {}: {}", Printable(count.name), FormatCount(count.count)));
@@ -128,9 +128,10 @@ int Show(const Globals& globals, uint64_t number) {
     if (globals.format == Format::kTable) PrintOne(history->config, record);
   }
   if (list.empty()) {
-    return PrintError("history show",
-                      Status::BadRequest(fmt::format(
-                          "there is no record {}; `homeport history` lists them", number)));
+    return PrintError(
+        "history show",
+        Status::BadRequest(fmt::format(
+            "the journal has no record {}; `homeport history` lists the records", number)));
   }
   if (globals.format == Format::kJson) PrintJson({{"records", std::move(list)}});
   return kExitOk;

@@ -60,7 +60,8 @@ Result<std::vector<Incarnation>> TargetsOf(const ClusterConfig& config, const Op
     }
     if (std::find(to.begin(), to.end(), incarnation) == to.end()) to.push_back(incarnation);
   }
-  if (to.empty()) return Status::BadRequest("drain to where? --to hk,ca");
+  if (to.empty())
+    return Status::BadRequest("name the regions that receive the users, as in --to hk,ca");
   return to;
 }
 
@@ -96,16 +97,16 @@ Result<DrainOrder> PlanDrain(const Globals& globals, const ClusterConfig& config
     for (const RegionOrder order : {RegionOrder::kDrain, RegionOrder::kBlock}) {
       const RegionState* state = core::FindState(known, target, order);
       if (state == nullptr || !state->on) continue;
-      return Status::Refused(DescribeOrder(config, *state) + ": choose another region");
+      return Status::Refused(DescribeOrder(config, *state) + "; choose another region");
     }
   }
   const RegionState* last = core::FindState(known, region, RegionOrder::kDrain);
   if (last != nullptr && last->on) {
     if (last->to == to) {
-      Say(DescribeOrder(config, *last) + "; this goes on with it");
+      Say(DescribeOrder(config, *last) + "; resuming that drain");
       return DrainOrder{*last};
     }
-    return Status::Refused(fmt::format("{}; `homeport region undrain {}` first",
+    return Status::Refused(fmt::format("{}; run `homeport region undrain {}` first",
                                        DescribeOrder(config, *last), options.region));
   }
   DrainOrder order{NewOrder(region, RegionOrder::kDrain, true, last), true};
@@ -189,31 +190,35 @@ int MoveAway(const Globals& globals, const Options& options, const Connection& c
   size_t left = 0;
   const Status listed = DrainAll(look, options, order.to, list, &mover, &left);
   std::string missing;
-  if (!listed.ok()) missing = "it broke off, and who is left is not known: " + listed.ToString();
-  if (listed.ok() && left > 0) missing = fmt::format("{} are left in {}", left, options.region);
+  if (!listed.ok())
+    missing = "the drain was interrupted, and it is not known which accounts remain: " +
+              listed.ToString();
+  if (listed.ok() && left > 0)
+    missing = fmt::format("{} accounts remain in {}", left, options.region);
   if (missing.empty() && mover.counts().unarrived > 0) {
-    missing =
-        fmt::format("{} have left, and their new home did not say in time that it serves them",
-                    mover.counts().unarrived);
+    missing = fmt::format(
+        "{} accounts have left, but their new home did not confirm in time that it serves them",
+        mover.counts().unarrived);
   }
   const Moved moved = mover.End(missing);
   PrintDrained(options, moved, left, list, globals.format);
   if (!mover.why_ended().empty()) {
-    return PrintError(kVerb, moved.why, "if it should be drained all the same: the same command");
+    return PrintError(kVerb, moved.why,
+                      "if you still want to drain the region, run the same command again");
   }
-  if (!moved.ok) return PrintError(kVerb, moved.why, "the same command goes on with the rest");
+  if (!moved.ok) return PrintError(kVerb, moved.why, "run the same command again to move the rest");
   const auto kept = ReadDrainedList(list);
   if (kept.ok() && kept->empty()) {
     Say(fmt::format(
-        "{} is drained; nobody lived there when this began. If it was drained before, on "
-        "another machine, the list is there (`homeport history`)",
+        "{} is drained; it had no users when this command started. If it was drained earlier from "
+        "another machine, the list of its users is on that machine (see `homeport history`)",
         options.region));
     return kExitOk;
   }
-  Say(fmt::format(
-      "{0} is drained, and {1} has who lived there; `homeport region undrain {0}`, then `homeport "
-      "region refill {0}`, brings them back",
-      options.region, list));
+  Say(
+      fmt::format("{0} is drained, and {1} lists its former users; to bring them back, run "
+                  "`homeport region undrain {0}`, then `homeport region refill {0}`",
+                  options.region, list));
   return kExitOk;
 }
 
@@ -240,7 +245,8 @@ int Drain(const Globals& globals, const Options& options) {
   if (!list.ok()) return PrintError(kVerb, list.status());
   // Before anything is ordered: without it nobody could be brought back.
   if (Status kept = AddToDrainedList(*list, {}); !kept.ok()) {
-    return PrintError(kVerb, kept, "--list FILE: where it is to be kept who lived there");
+    return PrintError(kVerb, kept,
+                      "name a file for the list of the drained users with --list FILE");
   }
   router::Client& client = *connection->client;
   Journal journal(&client, "drain", fmt::format("{} --to {}", options.region, options.to),
@@ -295,7 +301,7 @@ int Give(const Globals& globals, const char* verb, const Connection& connection,
     journal.End(core::JournalState::kDone, counts, lines);
   }
   for (const auto& [region, why] : not_told) {
-    Say(fmt::format("{} was not told, and learns of it when it hears of the others: {}", region,
+    Say(fmt::format("{} was not notified, and will learn of the change by replication: {}", region,
                     why));
   }
   if (globals.format == Format::kJson) {
@@ -304,7 +310,7 @@ int Give(const Globals& globals, const char* verb, const Connection& connection,
     for (const auto& [region, why] : not_told) json["not_told"].push_back(region);
     PrintJson(json);
   } else {
-    PrintLine(fmt::format("{}; told: {}", DescribeOrder(connection.config, order),
+    PrintLine(fmt::format("{}; notified: {}", DescribeOrder(connection.config, order),
                           fmt::join(told, ", ")));
   }
   return kExitOk;

@@ -26,12 +26,17 @@ constexpr std::chrono::seconds kConfirmLagAfter{2};
 
 // "; 17 entries that only sh had are still to be read"
 std::string DescribeTail(const TailLook& look, const std::string& name) {
-  if (!look.told) return fmt::format("; its heir does not say whether only {} had more", name);
+  if (!look.told)
+    return fmt::format("; its successor has not reported whether {} has unreconciled entries",
+                       name);
   if (!look.known) {
-    return fmt::format("; whether only {} had more is not known: its disks do not answer", name);
+    return fmt::format(
+        "; it is not known whether {} has unreconciled entries, because its replicas do not "
+        "respond",
+        name);
   }
-  if (look.left == 0) return fmt::format("; all that only {} had is read", name);
-  return fmt::format("; {} entries that only {} had are still to be read", FormatCount(look.left),
+  if (look.left == 0) return fmt::format("; all entries that only {} had are reconciled", name);
+  return fmt::format("; {} entries that only {} had are not reconciled yet", FormatCount(look.left),
                      name);
 }
 
@@ -197,7 +202,7 @@ void PrintRegions(const ClusterConfig& config, const std::vector<RegionProbe>& p
     const std::string& name = config.regions[i].name;
     const core::Incarnation incarnation = config.regions[i].incarnation;
     if (const core::Takeover* death = takeovers.DeathOf(incarnation)) {
-      remarks.push_back(fmt::format("{} is dead: {} goes on for it, since takeover {}", name,
+      remarks.push_back(fmt::format("{} is dead: its successor is {}, since failover {}", name,
                                     NameOf(config, takeovers.HeirOf(incarnation)), death->number));
       remarks.back() += DescribeTail(LookAtTail(probes, incarnation), name);
       table.Add({name, "dead", "-", "-", "-", "-", "-", "-"});

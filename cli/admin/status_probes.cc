@@ -182,7 +182,7 @@ RegionProbe ProbeRegion(const ClusterConfig& config, const core::RegionConfig& r
   probe.readiness = ReadinessOf(region);
   probe.why_not = probe.readiness.empty()
                       ? report.status().message()
-                      : "its gateway does not answer, and its daemon says: " + probe.readiness;
+                      : "its gateway does not respond, and its daemon reports: " + probe.readiness;
   const std::string error = probe.readiness.empty() ? LastErrorOf(config, region) : "";
   if (!error.empty()) probe.why_not = "its daemon exited: " + error;
   return probe;

@@ -67,7 +67,8 @@ class RegionProblems {
     }
     for (const RegionReport::Shard& shard : report.shards) {
       if (shard.ready) continue;
-      Add("not_ready", fmt::format("{} shard {} {}", name_, shard.shard.value(), shard.why_not));
+      Add("not_ready",
+          fmt::format("{} shard {} is not ready: {}", name_, shard.shard.value(), shard.why_not));
     }
   }
 
@@ -83,8 +84,8 @@ class RegionProblems {
     }
     if (report.blocked_zone.empty()) return;
     Add("zone_blocked",
-        fmt::format("{0} zone {1} is blocked; `homeport zone unblock {0}/{1}` ends that", name_,
-                    report.blocked_zone));
+        fmt::format("{0} zone {1} is blocked; to unblock it, run `homeport zone unblock {0}/{1}`",
+                    name_, report.blocked_zone));
   }
 
   void AddAway(const RegionReport& report) {
@@ -101,17 +102,15 @@ class RegionProblems {
     }
     for (const auto& [other, away] : regions) {
       if (away.needs_bootstrap) {
-        out_->push_back(
-            {other, "needs_bootstrap",
-             fmt::format("{} NEEDS BOOTSTRAP: it was away past the retention limit, and {} has "
-                         "trimmed what it lacks, shards {}",
-                         other, name_, away.shards)});
+        out_->push_back({other, "needs_bootstrap",
+                         fmt::format("{} NEEDS BOOTSTRAP: it was away past the retention limit, "
+                                     "and {} has trimmed entries that it lacks (shards {})",
+                                     other, name_, away.shards)});
       } else {
-        out_->push_back(
-            {other, "past_retention",
-             fmt::format("{} is away past the retention limit: {} no longer keeps entries for it, "
-                         "shards {}; it is needed back soon",
-                         other, name_, away.shards)});
+        out_->push_back({other, "past_retention",
+                         fmt::format("{} is away past the retention limit: {} no longer keeps "
+                                     "entries for it (shards {}); bring it back soon",
+                                     other, name_, away.shards)});
       }
     }
   }

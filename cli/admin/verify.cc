@@ -114,7 +114,7 @@ std::string WhatIsMissing(const ClusterConfig& config, const RegionReport& repor
   for (const auto& tail : report.tails) {
     if (tail.reconciled >= tail.committed) continue;
     const auto* dead = config.FindRegion(tail.stream.incarnation());
-    return fmt::format("{} has read {} of {} entries of shard {} of {}, which is dead",
+    return fmt::format("{} has reconciled {} of {} entries of shard {} of the failed region {}",
                        report.region, FormatCount(tail.reconciled), FormatCount(tail.committed),
                        tail.stream.shard().value(), dead != nullptr ? dead->name : "a region");
   }
@@ -143,8 +143,8 @@ Look LookAt(const ClusterConfig& config, const std::vector<RegionReport>& report
 
 Status NotAtRest(const VerifyOptions& options, const std::string& waits_for) {
   return Status::Unavailable(
-      fmt::format("not at rest within {} s: {}", options.timeout.count(),
-                  waits_for.empty() ? "entries are still written" : waits_for));
+      fmt::format("the cluster did not become idle within {} s: {}", options.timeout.count(),
+                  waits_for.empty() ? "entries are still being written" : waits_for));
 }
 
 // Two looks in a row that find all at rest at the same positions: what one region sent after it was

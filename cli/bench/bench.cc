@@ -129,7 +129,7 @@ void PrintQueue(const QueueOptions& options, const bench::QueueBenchResult& resu
                result.longest_wait_ms);
   }
   if (options.kill == "writer") {
-    fmt::print("the next writer accepted after {:.1f} ms\n", result.reopen_ms);
+    fmt::print("the next writer accepted entries after {:.1f} ms\n", result.reopen_ms);
   }
   if (options.readers > 0) {
     fmt::print("the slowest of {} readers: {} entries/s, {:.1f} ms behind at the end\n",
@@ -137,7 +137,7 @@ void PrintQueue(const QueueOptions& options, const bench::QueueBenchResult& resu
                result.read_catch_up_ms);
   }
   if (options.keep_all) {
-    fmt::print("{} entries kept: the largest replica has {:.0f} MB in memory\n",
+    fmt::print("{} entries retained: the largest replica uses {:.0f} MB of memory\n",
                FormatCount(result.entries), result.replica_rss_mb);
   }
 }
@@ -146,7 +146,7 @@ void PrintLimits(const bench::QueueLimits& limits) {
   fmt::print("bare ZeroMQ, nothing stored: {} entries/s, p50 of a batch {:.0f} us\n",
              FormatCount(static_cast<uint64_t>(limits.zmq_entries_per_s)), limits.zmq_p50_us);
   if (!limits.fio_syncs_per_s) {
-    fmt::print("fio is not installed: no figure of the disk alone\n");
+    fmt::print("fio is not installed, so the disk alone was not measured\n");
     return;
   }
   fmt::print(
@@ -191,7 +191,7 @@ int BenchQueue(const Globals& globals, const QueueOptions& options) {
       (options.dir.empty() ? std::filesystem::temp_directory_path().string() : options.dir) +
       "/homeport-bench-XXXXXX";
   if (::mkdtemp(dir.data()) == nullptr) {
-    return PrintError("bench queue", Status::Io("cannot make a directory like " + dir));
+    return PrintError("bench queue", Status::Io("cannot create a directory like " + dir));
   }
   const int code = BenchQueueIn(dir, globals, options);
   std::error_code ignored;

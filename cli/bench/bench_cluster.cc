@@ -47,8 +47,9 @@ void ActAsService(const ClusterConfig& config) {
 
 Result<ClusterConfig> StartTemporary(bool wan, bool secure,
                                      std::unique_ptr<TemporaryCluster>* temporary) {
-  Say(fmt::format("no --data or --config: on a temporary cluster of two regions{}",
-                  wan ? " with a WAN box between them" : ""));
+  Say(fmt::format(
+      "neither --data nor --config was given, so this runs on a temporary cluster of two regions{}",
+      wan ? " with a WAN box between them" : ""));
   UpOptions up;
   up.make.wan = wan;
   up.make.secure = secure;
@@ -87,7 +88,7 @@ Status AwaitSettled(const ClusterConfig& config) {
     Say(fmt::format("settled after {} s", looks));
     return {};
   }
-  return Status::Unavailable("the regions go on replaying or compacting: does somebody write?");
+  return Status::Unavailable("the regions are still replaying or compacting; is a client writing?");
 }
 
 }  // namespace homeport::cli

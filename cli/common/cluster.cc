@@ -35,8 +35,8 @@ Result<std::string> FindConfigFile(const Globals& globals) {
     const std::string file = AbsolutePath(globals.data) + '/' + kConfigName;
     if (!core::Exists(file)) {
       return Status::Unavailable(
-          fmt::format("there is no cluster in {}: no {} there; `homeport up --data {}` "
-                      "makes one and starts it",
+          fmt::format("there is no cluster in {}, because it has no {}; `homeport up --data {}` "
+                      "creates and starts one",
                       globals.data, kConfigName, globals.data));
     }
     return file;
@@ -47,9 +47,11 @@ Result<std::string> FindConfigFile(const Globals& globals) {
   }
   if (file.empty()) {
     return Status::BadRequest(
-        "which cluster? Name it by --data DIR, --config FILE or the environment's HOMEPORT_CONFIG");
+        "no cluster was named; use --data DIR, --config FILE or the environment variable "
+        "HOMEPORT_CONFIG");
   }
-  if (!core::Exists(file)) return Status::Unavailable(fmt::format("no file {}", file));
+  if (!core::Exists(file))
+    return Status::Unavailable(fmt::format("the file {} does not exist", file));
   return AbsolutePath(file);
 }
 
@@ -92,7 +94,7 @@ Result<Connection> ConnectCluster(const Globals& globals, std::chrono::seconds t
   }
   if (globals.verbose) {
     options.on_moved = [](const std::string& from, const std::string& to, core::Uin uin) {
-      Say(fmt::format("moved: {} told that {} is at home in {}", from, uin.value(), to));
+      Say(fmt::format("moved: {} reports that the home of {} is {}", from, uin.value(), to));
     };
   }
   ASSIGN_OR_RETURN(connection.client, ConnectTo(connection.config, std::move(options)));
@@ -122,17 +124,17 @@ Status CheckRegion(const ClusterConfig& config, const std::string& region) {
   for (const core::RegionConfig& known : config.regions) names.push_back(known.name);
   if (region.empty()) {
     return Status::BadRequest(
-        fmt::format("a region's name is empty; there are {}", fmt::join(names, ", ")));
+        fmt::format("a region's name is empty; the regions are {}", fmt::join(names, ", ")));
   }
-  return Status::BadRequest(fmt::format("there is no region {}; there are {}", Printable(region),
-                                        fmt::join(names, ", ")));
+  return Status::BadRequest(fmt::format("there is no region {}; the regions are {}",
+                                        Printable(region), fmt::join(names, ", ")));
 }
 
 Result<router::AccountView> FindAccount(router::Client& client, AccountKind kind,
                                         const std::string& name) {
   ASSIGN_OR_RETURN(auto found, client.Find(kind, name));
   if (!found.has_value()) {
-    return Status::BadRequest(fmt::format("there is no {0} {1}; `homeport {0} create` makes one",
+    return Status::BadRequest(fmt::format("there is no {0} {1}; `homeport {0} create` creates one",
                                           KindName(kind), Printable(name)));
   }
   return *found;

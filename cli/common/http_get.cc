@@ -68,7 +68,7 @@ core::Result<HttpAnswer> HttpGet(const std::string& address, const std::string& 
   const std::shared_ptr<core::Tls> tls = core::ProcessSecurity().tls;
   const auto no_answer = [&](const std::string& why) {
     return core::Status::Unavailable(
-        fmt::format("no answer from http{}://{}{}: {}", tls ? "s" : "", address, path, why));
+        fmt::format("no response from http{}://{}{}: {}", tls ? "s" : "", address, path, why));
   };
   const auto where = core::SplitHostPort(address);
   if (!where) return no_answer("expected HOST:PORT");

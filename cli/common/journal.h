@@ -19,7 +19,8 @@ using JournalCounts = std::vector<core::JournalCount>;
 
 // What to try after GiveWay.
 inline constexpr const char* kAfterTheOther =
-    "give it again when that is over (`homeport history`); a command that died is over after 15 s";
+    "run this command again when the other one has finished (see `homeport history`); a command "
+    "that crashed counts as finished after 15 s";
 
 class Journal {
  public:

@@ -30,20 +30,20 @@ void WriteLine(std::string_view text, std::FILE* to) {
 std::string_view WhatToTry(const core::Status& why) {
   switch (why.code()) {
     case Code::kMoved:
-      return "ask again: the home has just changed";
+      return "try again; the home region has just changed";
     case Code::kFenced:
-      return "ask again: another process has taken over";
+      return "try again; another process has become the writer";
     case Code::kOverloaded:
-      return "wait a moment and ask again, or send less at once";
+      return "wait a moment and try again, or send less at once";
     case Code::kNoQuorum:
-      return "the outcome is unknown; see `homeport status` for replicas that are down, then ask "
+      return "the outcome is unknown; check `homeport status` for replicas that are down, then try "
              "again";
     case Code::kTrimmed:
-      return "start from the first entry that is kept";
+      return "start from the first entry that is still retained";
     case Code::kTaken:
-      return "choose another name; `homeport user list` shows those there are";
+      return "choose another name; `homeport user list` shows the existing ones";
     case Code::kTooLarge:
-      return "split it";
+      return "split the request into smaller ones";
     case Code::kBadRequest:
       return "see `homeport --help` and docs/cli.md";
     case Code::kUnavailable:
@@ -53,7 +53,7 @@ std::string_view WhatToTry(const core::Status& why) {
     case Code::kIo:
       return "check path, permissions and free space";
     case Code::kResync:
-      return "start from an empty snapshot";
+      return "sync again without a sync token";
     case Code::kRefused:
       return "see docs/messaging.md for users and groups, docs/operations.md for regions";
     case Code::kUnauthenticated:

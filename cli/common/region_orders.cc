@@ -49,7 +49,7 @@ Status CheckLives(const Globals& globals, const ClusterConfig& config, const std
     if (!report.ok()) continue;
     if (!report->takeovers.IsDead(incarnation)) return {};
     return Status::Refused(
-        fmt::format("{} is dead, and {} goes on for it: its users are there", region,
+        fmt::format("{} is dead, and its users are now in its successor region, {}", region,
                     router::NamesOf(config, {report->takeovers.HeirOf(incarnation)})));
   }
   return {};

@@ -72,13 +72,13 @@ std::string_view ConflictOf(const JournalRecord& record) {
 std::string WhatBothDo(const JournalRecord& a, const JournalRecord& b) {
   const std::string_view conflict = ConflictOf(a);
   if (!conflict.empty() && conflict == ConflictOf(b)) {
-    return fmt::format("conflict {} is resolved", conflict);
+    return fmt::format("conflict {} is being resolved", conflict);
   }
   const std::string_view name = NameOf(a);
-  if (!name.empty() && name == NameOf(b)) return fmt::format("{} is moved", Printable(name));
+  if (!name.empty() && name == NameOf(b)) return fmt::format("{} is being moved", Printable(name));
   const std::vector<std::string> others = RegionsOf(b);
   for (const std::string& region : RegionsOf(a)) {
-    if (Contains(others, region)) return fmt::format("users of {} are moved", region);
+    if (Contains(others, region)) return fmt::format("users of {} are being moved", region);
   }
   return {};
 }

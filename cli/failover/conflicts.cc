@@ -181,7 +181,7 @@ class Conflicts {
 std::string NewIsOf(Conflicts& conflicts, const ListedConflict& one) {
   if (const auto written_at = conflicts.NewWrittenAt(one)) return FormatTime(*written_at);
   const auto died_at = conflicts.DiedAt(one);
-  return died_at ? "after " + FormatTime(*died_at) : "after the takeover";
+  return died_at ? "after " + FormatTime(*died_at) : "after the failover";
 }
 
 Json ToJson(Conflicts& conflicts, const ListedConflict& one) {
@@ -247,15 +247,15 @@ int Show(const Globals& globals, const Options& options) {
   const bool is_there = found->now && !found->now->deleted;
   PrintLine(fmt::format("{}  {} of {}", options.id, Printable(conflicts->What(*found)),
                         Printable(conflicts->NameOf(found->owner))));
-  PrintLine(fmt::format("  old, of {}, by a region that died in takeover {}:",
+  PrintLine(fmt::format("  old value, written {} by the region that was lost in failover {}:",
                         FormatTime(found->old.written_at_ms), found->old.takeover));
   PrintLine("    " + (found->old.deleted
                           ? std::string("(deleted)")
                           : Printable(conflicts->ValueOf(found->row, found->old.value))));
-  PrintLine(fmt::format("  new, as it stands, written {}:", NewIsOf(*conflicts, *found)));
+  PrintLine(fmt::format("  new (current) value, written {}:", NewIsOf(*conflicts, *found)));
   PrintLine("    " + (is_there ? Printable(conflicts->ValueOf(found->row, found->now->value))
                                : std::string("(deleted)")));
-  Say(fmt::format("`homeport conflict resolve {} --keep new|old` decides", options.id));
+  Say(fmt::format("to resolve it, run `homeport conflict resolve {} --keep new|old`", options.id));
   return kExitOk;
 }
 
@@ -293,9 +293,10 @@ core::JournalState StateAfter(const Result<bool>& changed) {
 int PrintResolved(const Globals& globals, const Options& options, const core::JournalRecord& by) {
   const bool is_same = by.what == WordsOf(options);
   const std::string how = fmt::format(
-      "conflict {} was resolved already, by {} at {}: {}", Printable(options.id), Printable(by.by),
+      "conflict {} was already resolved by {} at {}: {}", Printable(options.id), Printable(by.by),
       FormatTime(by.changed_at_ms), Printable(by.what.substr(by.what.find(' ') + 1)));
-  const std::string more = fmt::format("`homeport history show {}` has the other value", by.number);
+  const std::string more =
+      fmt::format("`homeport history show {}` shows the discarded value", by.number);
   if (!is_same) return PrintError(kResolveKind, Status::Refused(how), more);
   return PrintChanged(kResolveKind, false, globals.format, "", how.c_str());
 }
@@ -317,7 +318,7 @@ int Resolve(const Globals& globals, const Options& options) {
   const core::ResolveConflict command{found->owner, found->row, found->old.takeover,
                                       found->old.stamp, options.keep == "old"};
   const Result<bool> changed = client.Change(command);
-  const char* const already = "it was resolved already";
+  const char* const already = "it was already resolved";
   std::vector<std::string> lines;
   if (!changed.ok()) lines.push_back(changed.status().ToString());
   if (changed.ok() && !*changed) lines.emplace_back(already);

@@ -43,7 +43,7 @@ Result<FailoverSides> SidesOf(const ClusterConfig& config, const Options& option
   for (const std::string& name : names) {
     RETURN_IF_ERROR(CheckRegion(config, name));
     if (name == options.heir) {
-      return Status::BadRequest(fmt::format("{} cannot be taken over by itself", name));
+      return Status::BadRequest(fmt::format("{} cannot be failed over to itself", name));
     }
     if (!sides.IsDead(name)) sides.dead.push_back(config.FindRegion(name));
   }
@@ -78,8 +78,9 @@ int Plan(const Globals& globals, const Options& options) {
     return kExitOk;
   }
   Print(*facts, plan);
-  Say(fmt::format("nothing was changed; `homeport region failover apply {} --confirm={}` does it",
-                  ArgumentsOf(options), options.dead));
+  Say(fmt::format(
+      "nothing was changed; to fail over, run `homeport region failover apply {} --confirm={}`",
+      ArgumentsOf(options), options.dead));
   return kExitOk;
 }
 
@@ -101,11 +102,11 @@ class Application {
     RETURN_IF_ERROR(BringOver(&facts));
     missing_ = MakeFailoverPlan(facts).missing;
     if (missing_ > options_.max_missing) {
-      return Status::Refused(fmt::format(
-          "{0} entries that {1} had committed are in no region that lives, and at most {2} may be "
-          "missing: start replicas of {1} if you can, or accept it with --max-missing {0}; they "
-          "are taken in when {1} comes back",
-          missing_, options_.dead, options_.max_missing));
+      return Status::Refused(
+          fmt::format("{0} entries that {1} committed are in no surviving region, and at most {2} "
+                      "may be missing. Start replicas of {1} if you can, or accept this with "
+                      "--max-missing {0}; the entries are reconciled when {1} rejoins",
+                      missing_, options_.dead, options_.max_missing));
     }
     journal->End(core::JournalState::kRunning, {{"missing", missing_}});
     ASSIGN_OR_RETURN(const uint64_t attempt, Begin());
@@ -117,8 +118,8 @@ class Application {
                                        cluster_.store(), kCloseWithin);
       if (!closed.ok()) {
         Say(
-            fmt::format("{} is not closed to its old writer, which may write on until it hears of "
-                        "the takeover: {}",
+            fmt::format("cannot fence the old writer of {}, which may keep writing until it learns "
+                        "of the failover: {}",
                         sides_.dead[i]->name, closed.status().message()));
       }
     }
@@ -137,7 +138,7 @@ class Application {
       auto closed = CloseStreams(cluster_.context(), cluster_.config(), *sides_.dead[i],
                                  cluster_.store(), kCloseWithin);
       if (!closed.ok()) {
-        Say(fmt::format("what only replicas of {} have is not brought over: {}",
+        Say(fmt::format("cannot recover the entries that only the replicas of {} have: {}",
                         sides_.dead[i]->name, closed.status().ToString()));
         continue;
       }
@@ -182,20 +183,22 @@ class Application {
         const core::Takeover* death =
             view.record.state.committed.DeathOf(sides_.dead.front()->incarnation);
         if (death != nullptr) return *death;
-        return Status::Refused("it was aborted by " + view.record.aborted_by);
+        return Status::Refused("the failover was aborted by " + view.record.aborted_by);
       }
       std::string awaited;
       for (const Incarnation one : view.Awaited()) {
         awaited += (awaited.empty() ? "" : ", ") + view.NameOf(one);
       }
-      Tell(&told, awaited.empty() ? fmt::format("{} goes on", options_.heir)
-                                  : fmt::format("waits for {} to {}", awaited,
-                                                under_way->filling ? "have all up to the cut"
-                                                                   : "stop and say how far it is"));
+      Tell(&told, awaited.empty()
+                      ? fmt::format("waiting for {} to complete the failover", options_.heir)
+                      : fmt::format("waiting for {} to {}", awaited,
+                                    under_way->filling
+                                        ? "apply all entries up to the cut"
+                                        : "stop replaying and report the applied positions"));
       if (core::SteadyNow() > end_) {
         return Status::Unavailable(fmt::format(
-            "not over within {} s, and it goes on: {}; `homeport region failover status` shows it, "
-            "`abort` ends it",
+            "the failover did not finish within {} s and is still running: {}; `homeport region "
+            "failover status` shows its progress, and `abort` cancels it",
             options_.wait_s, told));
       }
       std::this_thread::sleep_for(kLookEvery);
@@ -237,8 +240,9 @@ int Apply(const Globals& globals, const Options& options) {
         kVerb,
         Status::BadRequest(
             options.confirm.empty()
-                ? fmt::format("{} would never serve again as it is", options.dead)
-                : fmt::format("--confirm={} is not {}", options.confirm, options.dead)),
+                ? fmt::format("after a failover, this incarnation of {} can never serve again",
+                              options.dead)
+                : fmt::format("--confirm={} does not match {}", options.confirm, options.dead)),
         fmt::format("if that is what you want, add --confirm={}", options.dead));
   }
   Journal journal(&(*cluster)->client(), "failover", ArgumentsOf(options),
@@ -267,9 +271,9 @@ int Apply(const Globals& globals, const Options& options) {
                {"journal", journal.number()}});
     return kExitOk;
   }
-  PrintLine(fmt::format("{} goes on for {}: takeover {}, after {:.1f} s", options.heir,
-                        options.dead, takeover->number, seconds));
-  Say(fmt::format("`homeport region failover verify {}` looks whether all is well", options.dead));
+  PrintLine(fmt::format("{} is now the successor of {}: failover {} finished after {:.1f} s",
+                        options.heir, options.dead, takeover->number, seconds));
+  Say(fmt::format("to check the result, run `homeport region failover verify {}`", options.dead));
   return kExitOk;
 }
 
@@ -282,15 +286,15 @@ std::vector<std::string> Troubles(const core::Takeovers& takeovers, const core::
   std::vector<std::string> troubles;
   for (const router::RegionReport& report : live) {
     if (!report.takeovers.IsDead(dead.incarnation)) {
-      troubles.push_back(fmt::format("{} has not heard of it", report.region));
+      troubles.push_back(fmt::format("{} has not learned of the failover", report.region));
     }
     for (const auto& stream : report.streams) {
       if (stream.stream.incarnation() != dead.incarnation) continue;
       const uint64_t cut = takeovers.CutOf(stream.stream).value();
       if (stream.applied == cut) continue;
-      troubles.push_back(fmt::format("{} has {}/{} up to {}, and it ends with {}", report.region,
-                                     dead.name, stream.stream.shard().value(), stream.applied,
-                                     cut));
+      troubles.push_back(fmt::format("{} has applied {}/{} up to entry {}, but the cut is at {}",
+                                     report.region, dead.name, stream.stream.shard().value(),
+                                     stream.applied, cut));
     }
     if (report.region == heir && !report.ready) troubles.push_back(heir + " is not ready");
   }
@@ -312,8 +316,9 @@ int VerifyTaken(const Globals& globals, const Options& options) {
     if (!view.ok()) return PrintError(kVerb, view.status());
     const core::Takeovers& takeovers = view->record.state.committed;
     if (!takeovers.IsDead(dead.incarnation)) {
-      return PrintError(kVerb, Status::BadRequest(options.dead + " was not taken over"),
-                        "`homeport region failover status` shows what is under way");
+      return PrintError(
+          kVerb, Status::BadRequest(options.dead + " was not failed over"),
+          "`homeport region failover status` shows whether a failover is in progress");
     }
     heir = view->NameOf(takeovers.HeirOf(dead.incarnation));
     const auto live = (*cluster)->LiveReports({{&dead}, nullptr});
@@ -328,8 +333,10 @@ int VerifyTaken(const Globals& globals, const Options& options) {
                {"well", troubles.empty()},
                {"troubles", troubles}});
   } else if (troubles.empty()) {
-    PrintLine(fmt::format("{} goes on for {}, and every region that lives has all that counts",
-                          heir, options.dead));
+    PrintLine(
+        fmt::format("{} is the successor of {}, and every surviving region has applied all entries "
+                    "up to the cut",
+                    heir, options.dead));
   }
   for (const std::string& trouble : troubles) Say(trouble);
   return troubles.empty() ? kExitOk : kExitFailed;
@@ -381,11 +388,11 @@ int ShowStatus(const Globals& globals) {
   if (view->record.state.attempt) {
     const auto awaited = json["attempt"]["waits_for"].get<std::vector<std::string>>();
     PrintLine(view->DescribeAttempt());
-    PrintLine(
-        fmt::format("  {}; waits for {}", json["attempt"]["phase"].get<std::string>(),
-                    awaited.empty() ? "the heir" : fmt::format("{}", fmt::join(awaited, ", "))));
+    PrintLine(fmt::format(
+        "  {}; waiting for {}", json["attempt"]["phase"].get<std::string>(),
+        awaited.empty() ? "the successor region" : fmt::format("{}", fmt::join(awaited, ", "))));
   } else {
-    PrintLine("none is under way");
+    PrintLine("no failover is in progress");
   }
   return kExitOk;
 }
@@ -399,7 +406,7 @@ int Abort(const Globals& globals) {
   const auto view = (*cluster)->View();
   if (!view.ok()) return PrintError(kVerb, view.status());
   const auto& attempt = view->record.state.attempt;
-  if (!attempt) return PrintError(kVerb, Status::BadRequest("none is under way"));
+  if (!attempt) return PrintError(kVerb, Status::BadRequest("no failover is in progress"));
   coordination::AbortTakeover abort(attempt->id, WhoAsks(),
                                     coordination::Token(core::RandomBits() | 1));
   const Status aborted = (*cluster)->store().Run(abort, kStoreTimeout);

@@ -49,8 +49,7 @@ Result<std::unique_ptr<FailoverCluster>> FailoverCluster::Connect(const Globals&
   ASSIGN_OR_RETURN(const ClusterConfig config, LoadCluster(globals));
   if (config.coordination.kind == core::CoordinationKind::kNone) {
     return Status::BadRequest(
-        "this cluster has no coordination store, without which no region is taken over "
-        "(docs/coordination.md)");
+        "this cluster has no coordination store, and a failover needs one (docs/coordination.md)");
   }
   Globals via = globals;
   if (via.via.empty()) via.via = heir;
@@ -84,8 +83,8 @@ Result<std::vector<RegionReport>> FailoverCluster::LiveReports(const FailoverSid
     auto report = client().ReportOf(region.name);
     if (!report.ok()) {
       return Status::Unavailable(
-          fmt::format("{0} does not answer, and every region that lives takes part: mend it, or "
-                      "give it up, too, with --also-dead {0} ({1})",
+          fmt::format("{0} does not respond, and every surviving region must take part in a "
+                      "failover: repair it, or fail it over too with --also-dead {0} ({1})",
                       region.name, report.status().message()));
     }
     live.push_back(std::move(report).value());
@@ -96,7 +95,7 @@ Result<std::vector<RegionReport>> FailoverCluster::LiveReports(const FailoverSid
 Status FailoverCluster::CheckSides(const FailoverSides& sides, const TakeoverView& view,
                                    const std::vector<RegionReport>& live) {
   if (view.record.state.attempt) {
-    return Status::Refused("there is one under way: " + view.DescribeAttempt() +
+    return Status::Refused("a failover is already in progress: " + view.DescribeAttempt() +
                            "; see `homeport region failover status`");
   }
   std::vector<const core::RegionConfig*> all = sides.dead;
@@ -104,7 +103,7 @@ Status FailoverCluster::CheckSides(const FailoverSides& sides, const TakeoverVie
   for (const core::RegionConfig* region : all) {
     const coordination::IncarnationRecord& known = view.incarnations.at(region->incarnation);
     if (known.state == coordination::IncarnationState::kLive) continue;
-    return Status::Refused(fmt::format("{} is {} since {}", region->name,
+    return Status::Refused(fmt::format("{} has been {} since {}", region->name,
                                        coordination::StateName(known.state),
                                        FormatTime(known.since.count())));
   }
@@ -115,7 +114,7 @@ Status FailoverCluster::CheckSides(const FailoverSides& sides, const TakeoverVie
   for (const core::RegionOrder order : {core::RegionOrder::kDrain, core::RegionOrder::kBlock}) {
     const core::RegionState* state = core::FindState(orders, sides.heir->incarnation, order);
     if (state == nullptr || !state->on) continue;
-    return Status::Refused(DescribeOrder(config(), *state) + ": choose another heir");
+    return Status::Refused(DescribeOrder(config(), *state) + "; choose another successor region");
   }
   return {};
 }
@@ -132,9 +131,9 @@ Result<FailoverFacts> FailoverCluster::Gather(const FailoverSides& sides) {
     auto replicas = std::async(std::launch::async, [this, region] {
       return AskItsReplicas(context_, *region, kRegionTimeout);
     });
-    const Result<RegionReport> report = IsUnreachable(*region)
-                                            ? Status::Unavailable("nobody listens there")
-                                            : client().ReportOf(region->name);
+    const Result<RegionReport> report =
+        IsUnreachable(*region) ? Status::Unavailable("nothing is listening at that address")
+                               : client().ReportOf(region->name);
     ASSIGN_OR_RETURN(DeadRegion dead, replicas.get());
     dead.holds_lease = rows_.contains(coordination::LeaseKey(region->incarnation));
     dead.answers = report.ok();

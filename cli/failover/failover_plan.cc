@@ -49,34 +49,34 @@ ShardPlan PlanOf(const FailoverFacts& facts, const DeadRegion& dead, StreamId st
 
 void Remark(const FailoverFacts& facts, const DeadRegion& dead, std::vector<std::string>* remarks) {
   if (dead.answers && dead.needs_bootstrap) {
-    remarks->push_back(fmt::format(
-        "{0} ANSWERS and needs a bootstrap, which no drain mends: take it over, then `homeport "
-        "region rejoin {0}`",
-        dead.name));
+    remarks->push_back(
+        fmt::format("{0} RESPONDS but needs a bootstrap, which a drain cannot fix: fail it over, "
+                    "then run `homeport region rejoin {0}`",
+                    dead.name));
   } else if (dead.answers) {
-    remarks->push_back(fmt::format(
-        "{0} ANSWERS{1}: if it lives, `homeport region drain {0} --to {2}` moves its users and "
-        "loses nothing",
-        dead.name, dead.accepts_writes ? " and accepts writes" : "", facts.heir));
+    remarks->push_back(
+        fmt::format("{0} RESPONDS{1}: if it is healthy, `homeport region drain {0} --to {2}` moves "
+                    "its users and loses nothing",
+                    dead.name, dead.accepts_writes ? " and accepts writes" : "", facts.heir));
   }
   if (dead.holds_lease) {
-    remarks->push_back(
-        fmt::format("{} holds its lease: the takeover waits until that is over", dead.name));
+    remarks->push_back(fmt::format(
+        "{} holds its lease, so the failover waits until the lease expires", dead.name));
   }
   if (dead.recoverable) {
-    remarks->push_back(fmt::format(
-        "{} of {} replicas of {} serve: `apply` first brings over all that they have, and closes "
-        "them to the old writer",
-        dead.replicas_up, dead.replicas, dead.name));
+    remarks->push_back(
+        fmt::format("{} of {} replicas of {} are up: `apply` first recovers all their entries and "
+                    "fences the old writer",
+                    dead.replicas_up, dead.replicas, dead.name));
   } else if (dead.replicas_up > 0) {
-    remarks->push_back(fmt::format(
-        "{} of {} replicas of {} serve, too few to bring over what only they have, or to close "
-        "them to its writer: start more of them first if you can",
-        dead.replicas_up, dead.replicas, dead.name));
+    remarks->push_back(
+        fmt::format("{} of {} replicas of {} are up, too few to recover the entries that only they "
+                    "have or to fence the old writer: start more of them first if you can",
+                    dead.replicas_up, dead.replicas, dead.name));
   } else {
     remarks->push_back(fmt::format(
-        "no replica of {0} answers: what {0} committed after the last word of it is not known, and "
-        "if it lives behind a cut line it goes on writing until it hears of the takeover",
+        "no replica of {0} responds: it is not known what {0} committed after it was last heard "
+        "from, and if it is only partitioned, it keeps writing until it learns of the failover",
         dead.name));
   }
 }
@@ -168,14 +168,13 @@ void Print(const FailoverFacts& facts, const FailoverPlan& plan) {
                FormatCount(shard.users)});
   }
   table.Print();
-  PrintLine(plan.missing == 0
-                ? "no entry is known to be missing"
-                : fmt::format("{} entries are known to be missing, of up to {:.1f} s; they may be "
-                              "of {} users",
-                              FormatCount(plan.missing), plan.seconds,
-                              FormatCount(plan.users.size())));
+  PrintLine(plan.missing == 0 ? "no entry is known to be missing"
+                              : fmt::format("{} entries are known to be missing, covering up to "
+                                            "{:.1f} s; they may affect {} users",
+                                            FormatCount(plan.missing), plan.seconds,
+                                            FormatCount(plan.users.size())));
   if (!plan.users.empty()) PrintLine("  " + SomeOf(plan.users));
-  if (plan.silent_s >= 0) PrintLine(fmt::format("last heard of {:.1f} s ago", plan.silent_s));
+  if (plan.silent_s >= 0) PrintLine(fmt::format("last heard from {:.1f} s ago", plan.silent_s));
   for (const std::string& remark : plan.remarks) PrintLine("  " + remark);
 }
 

@@ -110,12 +110,13 @@ Status CheckDirectories(const ClusterConfig& config, const RegionConfig& dead) {
     const auto part = [](uint8_t number) {
       return number == 0 ? std::string("the daemon") : fmt::format("replica {}", number);
     };
-    return Status::BadRequest(fmt::format(
-        "{0} belongs to {1} of incarnation {2} ({3}, cluster {4}), not to {5} of incarnation {6}, "
-        "the life of {7} that was taken over; nothing was changed. Mount that life's directory "
-        "there, or move this one away if that is lost, and run `homeport region rejoin {7}` again",
-        dir, part(found->replica), found->incarnation.value(), found->region, found->cluster,
-        part(replica), dead.incarnation.value(), dead.name));
+    return Status::BadRequest(
+        fmt::format("{0} belongs to {1} of incarnation {2} ({3}, cluster {4}), not to {5} of "
+                    "incarnation {6}, the incarnation of {7} that was failed over; nothing was "
+                    "changed. Mount that incarnation's directory there or, if it is lost, move "
+                    "this one away. Then run `homeport region rejoin {7}` again",
+                    dir, part(found->replica), found->incarnation.value(), found->region,
+                    found->cluster, part(replica), dead.incarnation.value(), dead.name));
   };
   const std::string dir = config.DirectoryOf(dead);
   RETURN_IF_ERROR(check(dir, 0));
@@ -130,21 +131,21 @@ Status CheckMayRejoin(const ClusterConfig& config, const TakeoverView& view,
                       const RegionConfig& region) {
   if (!view.record.state.committed.IsDead(region.incarnation)) {
     return Status::BadRequest(fmt::format(
-        "{} was not taken over, so it need not rejoin; `homeport status` shows how it is",
+        "{} was not failed over, so it need not rejoin; `homeport status` shows its state",
         region.name));
   }
   if (view.record.state.attempt) {
-    return Status::Refused("a takeover is under way: " + view.DescribeAttempt());
+    return Status::Refused("a failover is in progress: " + view.DescribeAttempt());
   }
   if (config.regions.size() == core::kRegionsMax) {
-    return Status::BadRequest(
-        fmt::format("the cluster has {} regions, former lives included, and no more may be",
-                    core::kRegionsMax));
+    return Status::BadRequest(fmt::format(
+        "the cluster already has the maximum of {} regions, including former incarnations",
+        core::kRegionsMax));
   }
   if (IsUp(config.data)) return CheckDirectories(config, region);
   return Status::Unavailable(
-      fmt::format("the cluster in {0} is not up, or not on this machine: `homeport up --data {0} "
-                  "--detach` first; for a region on machines of its own see docs/operations.md",
+      fmt::format("the cluster in {0} is not up, or not on this machine: run `homeport up --data "
+                  "{0} --detach` first; for a region on its own machines, see docs/operations.md",
                   config.data));
 }
 
@@ -183,18 +184,20 @@ Result<Tail> LookAtTail(FailoverCluster& cluster, const core::Takeovers& takeove
   ASSIGN_OR_RETURN(const DeadRegion dead,
                    AskItsReplicas(cluster.context(), former, kReplicasTimeout));
   if (!dead.recoverable) {
-    tail.waits_for = fmt::format("{} of {} replicas of {} serve: 2 of 3 of each group are needed",
-                                 dead.replicas_up, dead.replicas, former.name);
+    tail.waits_for =
+        fmt::format("{} of {} replicas of {} are up, and 2 of 3 in each replica group are needed",
+                    dead.replicas_up, dead.replicas, former.name);
     return tail;
   }
   if (dead.unclosed) {
-    tail.waits_for = former.name + " closes its streams";
+    tail.waits_for = former.name + " is closing its streams";
     return tail;
   }
   for (const auto& [stream, trimmed] : dead.trimmed) {
     if (is_given_out || trimmed <= takeovers.CutOf(stream).value()) continue;
     tail.waits_for =
-        fmt::format("the daemon of {} has to restate what it had trimmed", former.name);
+        fmt::format("the daemon of {} must rebuild the trimmed part of its tail from its row store",
+                    former.name);
     return tail;
   }
   ASSIGN_OR_RETURN(const router::RegionReport report, cluster.client().ReportOf(heir));
@@ -208,7 +211,7 @@ Result<Tail> LookAtTail(FailoverCluster& cluster, const core::Takeovers& takeove
     tail.left += committed - std::min(read, committed);
   }
   if (tail.left > 0) {
-    tail.waits_for = fmt::format("{} has read {} of {} entries that only {} had", heir,
+    tail.waits_for = fmt::format("{} has reconciled {} of {} entries that only {} had", heir,
                                  tail.entries - tail.left, tail.entries, former.name);
   }
   return tail;
@@ -221,7 +224,8 @@ Result<Tail> AwaitTail(FailoverCluster& cluster, const RegionConfig& former, int
     ASSIGN_OR_RETURN(const TakeoverView view, cluster.View());
     const core::Takeovers& takeovers = view.record.state.committed;
     const RegionConfig* heir = cluster.config().FindRegion(takeovers.HeirOf(former.incarnation));
-    if (heir == nullptr) return Status::Unavailable("its heir is not in the configuration");
+    if (heir == nullptr)
+      return Status::Unavailable("the region's successor is not in the configuration");
     ASSIGN_OR_RETURN(Tail tail, LookAtTail(cluster, takeovers, former, heir->name));
     if (tail.waits_for.empty() || core::SteadyNow() > end) return tail;
     if (tail.waits_for != told) Say(tail.waits_for);
@@ -254,7 +258,7 @@ Status AwaitNewLife(FailoverCluster& cluster, const RegionConfig& region, int wa
     RETURN_IF_ERROR(AwaitRegionReady(region, wait_s));
     if (lives) return {};
     if (core::SteadyNow() > end) {
-      return Status::Unavailable(region.name + " has not begun its new life yet");
+      return Status::Unavailable(region.name + " has not started its new incarnation yet");
     }
     std::this_thread::sleep_for(kLookEvery);
   }
@@ -267,9 +271,10 @@ Result<std::string> ChooseSource(FailoverCluster& cluster, const core::Takeovers
   if (from.empty()) return config.FindRegion(takeovers.HeirOf(dead.incarnation))->name;
   RETURN_IF_ERROR(CheckRegion(config, from));
   if (takeovers.IsDead(config.FindRegion(from)->incarnation)) {
-    return Status::BadRequest(fmt::format(
-        "{} is dead: --from names a region that lives; without it {} begins with what its heir has",
-        from, dead.name));
+    return Status::BadRequest(
+        fmt::format("{} is dead, and --from must name a live region; without --from, {} bootstraps "
+                    "from its successor",
+                    from, dead.name));
   }
   RETURN_IF_ERROR(CheckSource(cluster.client(), from));
   return from;
@@ -286,8 +291,8 @@ Result<RegionConfig> RejoinOrFind(FailoverCluster& cluster, const Options& optio
       FormerOf(config, view, dead) != nullptr) {
     const auto begun = FindRunning(cluster.client(), "rejoin", dead);
     if (begun) *record = begun->id;
-    Say(fmt::format("{} has begun its new life already{}; this looks on", dead.name,
-                    begun ? ", " + ByWhom(*begun) : ""));
+    Say(fmt::format("{} has already started its new incarnation{}; following its progress",
+                    dead.name, begun ? ", " + ByWhom(*begun) : ""));
     return dead;
   }
   RETURN_IF_ERROR(CheckMayRejoin(config, view, dead));
@@ -296,10 +301,10 @@ Result<RegionConfig> RejoinOrFind(FailoverCluster& cluster, const Options& optio
   ASSIGN_OR_RETURN(const Lives lives, PlanLives(config, dead));
   RETURN_IF_ERROR(SetKilled(config.data, dead.name, false));
   RETURN_IF_ERROR(ReplaceRegion(config, dead, lives.former, lives.next, from));
-  Say(fmt::format(
-      "{0} begins a new life with what {1} has; the one before is called {2}, and gives "
-      "out what only it had",
-      dead.name, from, lives.former.name));
+  Say(
+      fmt::format("{0} is starting a new incarnation from a snapshot of {1}; the former "
+                  "incarnation is now called {2}, and serves the entries that only it had",
+                  dead.name, from, lives.former.name));
   return lives.next;
 }
 
@@ -322,7 +327,9 @@ int Rejoin(const Globals& globals, const Options& options) {
   turn->reset();  // who comes next finds the record
   const auto fail = [&](const Status& why) {
     journal.End(core::JournalState::kFailed, {}, {why.message()});
-    return PrintError(kVerb, why, "it goes on by itself; the same command looks on");
+    return PrintError(
+        kVerb, why,
+        "the operation continues in the background; run the same command again to follow it");
   };
   const Status ready = AwaitNewLife(**cluster, *region, options.wait_s);
   if (!ready.ok()) return fail(ready);
@@ -333,13 +340,15 @@ int Rejoin(const Globals& globals, const Options& options) {
   const auto view = (*after)->View();
   if (!view.ok()) return fail(view.status());
   const RegionConfig* former = FormerOf((*after)->config(), *view, *region);
-  if (former == nullptr) return fail(Status::Unavailable("its former life is not known any more"));
+  if (former == nullptr)
+    return fail(Status::Unavailable("the region's former incarnation is no longer known"));
   const auto tail = AwaitTail(**after, *former, options.wait_s);
   if (!tail.ok()) return fail(tail.status());
   const uint64_t conflicts = CountConflicts(**after, view->record.state.committed, *former);
   const double seconds = std::chrono::duration<double>(core::SteadyNow() - begun).count();
   std::vector<std::string> lines;
-  if (!tail->waits_for.empty()) lines.push_back("not all was read: " + tail->waits_for);
+  if (!tail->waits_for.empty())
+    lines.push_back("not all entries were reconciled: " + tail->waits_for);
   journal.End(lines.empty() ? core::JournalState::kDone : core::JournalState::kStopped,
               {{"tail_entries", tail->entries}, {"left", tail->left}, {"conflicts", conflicts}},
               lines);
@@ -355,13 +364,13 @@ int Rejoin(const Globals& globals, const Options& options) {
                {"journal", journal.number()}});
   } else {
     PrintLine(
-        fmt::format("{} is back as incarnation {}, after {:.1f} s; {} entries that only its "
-                    "former life had are read, {} conflicts",
+        fmt::format("{} is back as incarnation {} after {:.1f} s; reconciled {} entries that only "
+                    "its former incarnation had, with {} conflicts",
                     region->name, region->incarnation.value(), seconds,
                     FormatCount(tail->entries - tail->left), FormatCount(conflicts)));
   }
   for (const std::string& line : lines) Say(line);
-  if (conflicts > 0) Say("`homeport conflict list` shows what both sides had changed");
+  if (conflicts > 0) Say("`homeport conflict list` shows the rows that both regions changed");
   Say(fmt::format("`homeport region failback {}` moves its users home", region->name));
   return kExitOk;
 }

@@ -142,9 +142,10 @@ Result<bool> StopCluster(const std::string& data) {
   if (!IsUp(data)) return false;
   ASSIGN_OR_RETURN(const auto state, ReadUpState(data));
   if (!state.has_value() || state->supervisor <= 0) {
-    return Status::Unavailable(fmt::format(
-        "{} is held by a process that is no supervisor or only starting; see {}/LOCK for its pid",
-        data, data));
+    return Status::Unavailable(
+        fmt::format("{} is locked by a process that is not a supervisor or is still starting; see "
+                    "{}/LOCK for its pid",
+                    data, data));
   }
   if (::kill(state->supervisor, SIGTERM) != 0 && errno != ESRCH) {
     return Status::Io(
@@ -167,7 +168,7 @@ Result<std::unique_ptr<TemporaryCluster>> TemporaryCluster::Start(UpOptions opti
       fmt::format("{}/homeport-XXXXXX", parent != nullptr && *parent != 0 ? parent : "/tmp");
   if (::mkdtemp(pattern.data()) == nullptr) {
     return Status::Io(
-        fmt::format("cannot make a directory like {}: {}", pattern, std::strerror(errno)));
+        fmt::format("cannot create a directory like {}: {}", pattern, std::strerror(errno)));
   }
   std::unique_ptr<TemporaryCluster> cluster(new TemporaryCluster(pattern));
   options.make.data = pattern + "/data";

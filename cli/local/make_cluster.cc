@@ -83,9 +83,10 @@ Status CheckOptions(const MakeClusterOptions& options) {
     return Status::BadRequest(fmt::format("--shards {}: expected a number from 1 to {}",
                                           options.shards, core::kShardsMax));
   }
-  if (options.regions.empty()) return Status::BadRequest("--regions: expected names, as sh,hk,ca");
+  if (options.regions.empty())
+    return Status::BadRequest("--regions: expected names, as in sh,hk,ca");
   if (options.regions.size() > core::kRegionsMax) {
-    return Status::BadRequest(fmt::format("--regions: {} of them; expected at most {}",
+    return Status::BadRequest(fmt::format("--regions: {} were given; expected at most {}",
                                           options.regions.size(), core::kRegionsMax));
   }
   std::set<std::string> seen;
@@ -105,17 +106,19 @@ Status CheckOptions(const MakeClusterOptions& options) {
   const size_t last_port = options.base_port + PortsFor(options) - 1;
   if (options.base_port > 0 && last_port > 65535) {
     return Status::BadRequest(
-        fmt::format("--base-port {}: {} ports are needed, up to {}; at most 65535",
+        fmt::format("--base-port {}: {} ports are needed, up to {}, but the highest port is 65535",
                     options.base_port, PortsFor(options), last_port));
   }
   ASSIGN_OR_RETURN(const auto file, FindFileInTheWay(options.data, kConfigName));
   if (!file) return {};
   if (*file == kConfigName) {
-    return Status::BadRequest(fmt::format(
-        "{} is a cluster already; `homeport up --data {}` starts it", options.data, options.data));
+    return Status::BadRequest(
+        fmt::format("{} already holds a cluster; `homeport up --data {}` starts it", options.data,
+                    options.data));
   }
-  return Status::BadRequest(fmt::format(
-      "{} is not empty and no cluster (it has {}); name a new directory", options.data, *file));
+  return Status::BadRequest(
+      fmt::format("{} is not empty and is not a cluster (it contains {}); name a new directory",
+                  options.data, *file));
 }
 
 // A path through a door of its own from every region to all that listens in the others.
@@ -191,8 +194,9 @@ ClusterConfig ConfigFor(const MakeClusterOptions& options, int* next_port) {
 
 Status CheckRegionName(const std::string& name) {
   if (!IsRegionName(name)) {
-    return Status::BadRequest(fmt::format(
-        "{} is no name of a region; expected 1 to 16 of a-z, 0-9 and -", Printable(name)));
+    return Status::BadRequest(
+        fmt::format("{} is not a valid region name; expected 1 to 16 characters of a-z, 0-9 and -",
+                    Printable(name)));
   }
   if (!IsTaken(name)) return {};
   return Status::BadRequest(
@@ -314,8 +318,8 @@ Result<uint16_t> FindFreePorts(size_t count) {
     while (port < base + count && IsFree(static_cast<uint16_t>(port))) ++port;
     if (port == base + count) return static_cast<uint16_t>(base);
   }
-  return Status::Unavailable(
-      fmt::format("no {} free ports in a row on 127.0.0.1; name others with --base-port", count));
+  return Status::Unavailable(fmt::format(
+      "there are no {} consecutive free ports on 127.0.0.1; name others with --base-port", count));
 }
 
 }  // namespace homeport::cli

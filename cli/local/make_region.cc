@@ -140,8 +140,8 @@ Status MakeRegionDirectories(const ClusterConfig& config, const RegionConfig& re
                              const std::string& from) {
   const std::string dir = config.DirectoryOf(region);
   if (Status used = CheckUnused(dir); !used.ok()) {
-    return Status(used.code(),
-                  fmt::format("there is {} already; nothing was made: {}", dir, used.message()));
+    return Status(used.code(), fmt::format("{} already exists, so nothing was created: {}", dir,
+                                           used.message()));
   }
   return MakeDirectoriesOf(config, region, from);
 }

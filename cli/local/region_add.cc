@@ -42,7 +42,7 @@ Status CheckCluster(const ClusterConfig& config, const Options& options) {
   RETURN_IF_ERROR(CheckRegionName(options.region));
   if (config.regions.size() == core::kRegionsMax) {
     return Status::BadRequest(
-        fmt::format("the cluster has {} regions, and no more may be", core::kRegionsMax));
+        fmt::format("the cluster already has the maximum of {} regions", core::kRegionsMax));
   }
   if (options.groups == 0 || options.groups > core::kGroupsPerRegionMax) {
     return Status::BadRequest(fmt::format("--groups {}: expected a number from 1 to {}",
@@ -56,10 +56,10 @@ Status CheckCluster(const ClusterConfig& config, const Options& options) {
         config.file));
   }
   if (!IsUp(config.data)) {
-    return Status::Unavailable(fmt::format(
-        "the cluster in {0} is not up, or not on this machine: `homeport up --data {0} --detach` "
-        "first",
-        config.data));
+    return Status::Unavailable(
+        fmt::format("the cluster in {0} is not up, or not on this machine: run `homeport up --data "
+                    "{0} --detach` first",
+                    config.data));
   }
   const std::string dir = config.data + '/' + options.region;
   // Of an addition that ended before the region was one.
@@ -80,7 +80,7 @@ Result<std::string> ChooseSource(const Connection& connection, const Options& op
     why = CheckSource(*connection.client, region.name);
     if (why.ok()) return region.name;
   }
-  return Status(why.code(), "no region can give its snapshot: " + why.message());
+  return Status(why.code(), "no region can provide a snapshot: " + why.message());
 }
 
 void PrintAdded(const Globals& globals, const RegionConfig& region, const std::string& from,
@@ -109,13 +109,13 @@ Result<RegionConfig> AddOrFind(const Connection& connection, const Options& opti
   if (const RegionConfig* known = config.FindRegion(options.region)) {
     if (!router::IsBootstrapping(config.DirectoryOf(*known))) {
       return Status::BadRequest(
-          fmt::format("there is a region {} already; choose another name", known->name));
+          fmt::format("region {} already exists; choose another name", known->name));
     }
     const auto begun = FindRunning(*connection.client, "add", *known);
     journal->emplace(connection.client.get(), "add", known->name, known->incarnation,
                      begun ? begun->id : 0);
     (*journal)->Begin();
-    Say(fmt::format("{} is being added already{}; this looks on", known->name,
+    Say(fmt::format("{} is already being added{}; following its progress", known->name,
                     begun ? ", " + ByWhom(*begun) : ""));
     return *known;
   }
@@ -138,7 +138,8 @@ Result<RegionConfig> AddOrFind(const Connection& connection, const Options& opti
     return failed;
   }
   if (!config.paths.empty()) {
-    Say(fmt::format("{} has no [[path]]: it and the others see one another directly", region.name));
+    Say(fmt::format("{} has no [[path]], so it connects to the other regions directly",
+                    region.name));
   }
   return region;
 }
@@ -158,18 +159,18 @@ int Add(const Globals& globals, const Options& options) {
   const auto region = AddOrFind(*connection, options, &from, &journal);
   if (!region.ok()) return PrintError(kVerb, region.status());
   turn->reset();  // who comes next finds the record
-  Say(
-      fmt::format("{} is a region of {} now; the daemons of the others are started again, one "
-                  "after the other",
-                  region->name, connection->config.file));
+  Say(fmt::format(
+      "{} is now a region in {}; the other regions' daemons are being restarted one at a time",
+      region->name, connection->config.file));
   const Status ready = AwaitRegionReady(*region, options.wait_s);
   journal->End(ready.ok() ? core::JournalState::kDone : core::JournalState::kFailed, {},
                ready.ok() ? std::vector<std::string>() : std::vector{ready.message()});
   if (!ready.ok()) {
-    return PrintError(kVerb, ready,
-                      region->nodes.empty()
-                          ? "it goes on by itself; the same command looks on"
-                          : "it continues by itself; `homeport node list` shows its progress");
+    return PrintError(
+        kVerb, ready,
+        region->nodes.empty()
+            ? "the operation continues in the background; run the same command again to follow it"
+            : "it continues by itself; `homeport node list` shows its progress");
   }
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begun;
   PrintAdded(globals, *region, from, took.count(), journal->number());
@@ -190,7 +191,7 @@ int Make(const Globals& globals, const Options& options) {
     if (Status bad = CheckRegion(*config, name); !bad.ok()) return PrintError(kMake, bad);
   }
   if (options.region == options.from) {
-    return PrintError(kMake, Status::BadRequest("a region does not begin with its own rows"));
+    return PrintError(kMake, Status::BadRequest("a region cannot bootstrap from itself"));
   }
   const RegionConfig& region = *config->FindRegion(options.region);
   const Status made = MakeRegionDirectories(*config, region, options.from);
@@ -203,7 +204,7 @@ int Make(const Globals& globals, const Options& options) {
   }
   const std::string role =
       region.nodes.empty() ? "" : fmt::format(" --role node --node {}", region.nodes[0].number);
-  Say(fmt::format("made; `homeportd --config {} --region {}{}` begins with what {} has",
+  Say(fmt::format("created; `homeportd --config {} --region {}{}` bootstraps it from {}",
                   config->file, region.name, role, options.from));
   return kExitOk;
 }

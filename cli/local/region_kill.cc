@@ -48,9 +48,10 @@ Result<size_t> Await(const ClusterConfig& config, const std::string& region, boo
     if (wrong == 0) return processes.size();
     if (std::chrono::steady_clock::now() > end) {
       return Status::Unavailable(fmt::format("{} processes of {} {}", wrong, region,
-                                             killed ? "do not end"
-                                                    : "do not start; what was started with "
-                                                      "--no-restart only the next `up` starts"));
+                                             killed
+                                                 ? "did not exit"
+                                                 : "did not start; if the cluster was started with "
+                                                   "--no-restart, only the next `up` starts them"));
     }
     std::this_thread::sleep_for(kLookEvery);
   }
@@ -76,12 +77,12 @@ int SetRegion(const Globals& globals, const std::string& region, bool killed) {
     PrintJson({{"region", region}, {"killed", killed}, {"processes", *processes}});
   } else {
     PrintLine(fmt::format("{}: {} processes {}", region, *processes,
-                          killed ? "were killed, and stay dead" : "run"));
+                          killed ? "were killed and will not be restarted" : "run"));
   }
   if (killed) {
     Say(
-        fmt::format("`homeport region failover plan {0} --to REGION` is the next step if it does "
-                    "not come back; `homeport region start {0}` brings it back",
+        fmt::format("if it does not come back, the next step is `homeport region failover plan {0} "
+                    "--to REGION`; to bring it back, run `homeport region start {0}`",
                     region));
   }
   return kExitOk;

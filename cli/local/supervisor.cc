@@ -80,7 +80,8 @@ int NextSignal(std::chrono::nanoseconds wait) {
   ::dup2(log, STDERR_FILENO);
   ::execv(argv[0], argv);
   const char message[] =
-      "it cannot be started: homeportd and homeport-wan must lie beside homeport\n";
+      "it cannot be started: homeportd and homeport-wan must be in the same directory as "
+      "homeport\n";
   [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, message, sizeof message - 1);
   ::_exit(127);
 }
@@ -118,7 +119,7 @@ std::string HowItDied(int wait_status) {
     return fmt::format("killed by signal {} ({})", WTERMSIG(wait_status),
                        ::strsignal(WTERMSIG(wait_status)));
   }
-  return fmt::format("ended with code {}", WEXITSTATUS(wait_status));
+  return fmt::format("exited with code {}", WEXITSTATUS(wait_status));
 }
 
 std::string NameOf(const UpProcess& process) {
@@ -372,7 +373,7 @@ void Supervisor::OnDeath(Child& child, int wait_status) {
     child.over = true;
     core::LogWarn("region_is_over", {{"process", NameOf(child.state)},
                                      {"why", "its incarnation must not serve again; its log, " +
-                                                 child.log + ", says who goes on for it"}});
+                                                 child.log + ", names its successor region"}});
     return;
   }
   const bool lived_long = now - child.started >= kLivedLong;

@@ -30,7 +30,7 @@ struct Options {
 
 Result<MakeClusterOptions> MakeOptions(const Globals& globals, const Options& options) {
   if (globals.data.empty()) {
-    return Status::BadRequest("where? Name the cluster's directory with --data DIR");
+    return Status::BadRequest("name the cluster's directory with --data DIR");
   }
   MakeClusterOptions make;
   make.data = AbsolutePath(globals.data);
@@ -151,7 +151,7 @@ int UpInForeground(const Globals& globals, const UpOptions& options) {
   supervisor_options.on_ready = [&] {
     PrintCluster(globals, *config, "ready");
     SayReady(*config);
-    Say("Ctrl-C stops all");
+    Say("press Ctrl-C to stop the cluster");
   };
   auto supervisor = Supervisor::Open(std::move(supervisor_options));
   const Status status = supervisor.ok() ? (*supervisor)->Run() : supervisor.status();

@@ -36,8 +36,8 @@ constexpr std::chrono::milliseconds kStdinLookedAtEvery{20};
 constexpr size_t kQueuedMax = 64;  // then stdin waits
 constexpr std::string_view kToUser = "/to ";
 constexpr std::string_view kToGroup = "/group ";
-constexpr const char* kSentEarlier = "  (sent before what is above)";
-constexpr const char* kHowToChoose = "`/to USER` or `/group GROUP` says it";
+constexpr const char* kSentEarlier = "  (sent before the messages above)";
+constexpr const char* kHowToChoose = "choose one with `/to USER` or `/group GROUP`";
 
 // The lines of stdin, as they come.
 class StdinLines {
@@ -124,7 +124,7 @@ class Chat {
       Choose(AccountKind::kGroup, line.substr(kToGroup.size()));
     } else if (!to_) {
       failed_ = true;
-      Say(fmt::format("not sent: {}: to whom? {}", Printable(line), kHowToChoose));
+      Say(fmt::format("not sent: {}: it has no recipient; {}", Printable(line), kHowToChoose));
     } else {
       ASSIGN_OR_RETURN(const auto id,
                        session_.Send(to_->uin, to_->kind == AccountKind::kGroup, line));
@@ -187,13 +187,15 @@ core::DeviceNumber RegisterTerminal(router::Client& client, Uin self) {
   const uint64_t install = std::max<uint64_t>(1, XXH3_64bits(name.data(), name.size()));
   const auto device = client.RegisterDevice(self, install, name);
   if (device.ok()) return *device;
-  Say(fmt::format("this terminal is no device of its own: {}", device.status().ToString()));
+  Say(fmt::format("this terminal could not be registered as a device: {}",
+                  device.status().ToString()));
   return {};
 }
 
 int RunChat(const Globals& globals, const Options& options) {
   if (!options.to.empty() && !options.group.empty()) {
-    return PrintError("chat", Status::BadRequest("with whom? Name one of --to and --group"));
+    return PrintError("chat",
+                      Status::BadRequest("name the conversation with one of --to and --group"));
   }
   const auto connection = ConnectCluster(globals, kTimeout, ConnectAs::kPerson);
   if (!connection.ok()) return PrintError("chat", connection.status());
@@ -202,7 +204,7 @@ int RunChat(const Globals& globals, const Options& options) {
   if (!self.ok()) return PrintError("chat", self.status());
   std::optional<router::AccountView> to;
   if (options.to.empty() && options.group.empty()) {
-    Say(fmt::format("to whom? {}", kHowToChoose));
+    Say(fmt::format("there is no recipient yet; {}", kHowToChoose));
   } else {
     const bool to_group = options.to.empty();
     const auto found = FindAccount(client, to_group ? AccountKind::kGroup : AccountKind::kUser,

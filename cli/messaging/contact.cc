@@ -27,7 +27,7 @@ int Change(const Globals& globals, const Options& options, const std::string& ve
   const auto peer = FindAccount(*found->client, core::AccountKind::kUser, options.peer);
   if (!peer.ok()) return PrintError(what, peer.status());
   const auto changed = found->client->Change(make(found->user.uin, peer->uin, options.words));
-  return PrintChanged(what, changed, globals.format, "done", "it was so already");
+  return PrintChanged(what, changed, globals.format, "done", "nothing changed");
 }
 
 int List(const Globals& globals, const Options& options) {

@@ -58,7 +58,8 @@ int Remove(const Globals& globals, const Options& options) {
   if (!found.ok()) return PrintError("device remove", found.status());
   const auto changed = found->client->Change(
       core::RemoveDevice{found->user.uin, core::DeviceNumber(options.number)});
-  return PrintChanged("device remove", changed, globals.format, "removed", "there was none");
+  return PrintChanged("device remove", changed, globals.format, "removed",
+                      "there was no such device");
 }
 
 }  // namespace

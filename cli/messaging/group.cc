@@ -63,8 +63,8 @@ int JoinOrLeave(const Globals& globals, const Options& options, bool join) {
     PrintJson({{"changed", *changed}});
     return kExitOk;
   }
-  const char* told =
-      join ? (*changed ? "joined" : "was a member already") : (*changed ? "left" : "was no member");
+  const char* told = join ? (*changed ? "joined" : "was already a member")
+                          : (*changed ? "left" : "was not a member");
   PrintLine(fmt::format("{} {}", Printable(options.user), told));
   return kExitOk;
 }
@@ -83,7 +83,7 @@ int Manage(const Globals& globals, const Options& options, const std::string& ve
   if (!options.user.empty()) who = FindAccount(*by->client, AccountKind::kUser, options.user);
   if (!who.ok()) return PrintError(what, who.status());
   const auto changed = by->client->Change(make(group->uin, by->user.uin, who->uin));
-  return PrintChanged(what, changed, globals.format, "done", "it was so already");
+  return PrintChanged(what, changed, globals.format, "done", "nothing changed");
 }
 
 void AddManagement(CommandLine& line, flags::App* noun, const std::shared_ptr<Options>& options) {

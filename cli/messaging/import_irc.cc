@@ -168,9 +168,10 @@ Status CheckLog(const std::string& file, std::string_view log) {
     is_recognised = true;
     Status fits = core::CheckName(parsed.nick);
     if (fits.ok() && parsed.text.size() > core::kBodyBytesMax) {
-      fits = Status::TooLarge(core::kBodyBytesMax,
-                              fmt::format("a message has at most {} bytes, this one has {}",
-                                          core::kBodyBytesMax, parsed.text.size()));
+      fits =
+          Status::TooLarge(core::kBodyBytesMax,
+                           fmt::format("a message may have at most {} bytes, but this one has {}",
+                                       core::kBodyBytesMax, parsed.text.size()));
     }
     if (!fits.ok()) {
       return Status(fits.code(), fmt::format("{}:{}: {}", file, line.number, fits.message()));
@@ -265,8 +266,9 @@ Result<Imported> Import(const Globals& globals, const Options& options,
   // A run that is repeated cannot tell who was a member before it: its `deliveries` leave them out.
   std::set<std::string, std::less<>> members;
   if (!created && options.run == 0) {
-    Say(fmt::format("the group {} is there already: what an earlier import sent is sent once more",
-                    Printable(options.group)));
+    Say(fmt::format(
+        "the group {} already exists, so messages from an earlier import will be sent again",
+        Printable(options.group)));
     ASSIGN_OR_RETURN(members, MemberNames(client, group.uin));
   }
   Importer importer(client, connection.config, homes, group, IrcImport(std::move(members)), run);
@@ -286,8 +288,7 @@ int ImportIrc(const Globals& globals, const Options& options) {
   const uint64_t run =
       options.run != 0 ? options.run : core::RandomBits() >> 1 | 1;  // room to count up
   const std::string again = fmt::format(
-      "the same command with --run {} goes on where this one breaks off, and sends nothing twice",
-      run);
+      "the same command with --run {} resumes where this one stops, and sends nothing twice", run);
   Say(again);
   const auto imported = Import(globals, options, *logs, run);
   if (!imported.ok()) {
@@ -296,11 +297,10 @@ int ImportIrc(const Globals& globals, const Options& options) {
   }
   Print(*imported, globals.format);
   if (imported->unnamed > 0) {
-    Say(
-        fmt::format("{} users have no name that is unique in the cluster: their nicks are none by "
-                    "its rules ([names] of cluster.toml; `up --irc-names` allows all), or somebody "
-                    "else's",
-                    imported->unnamed));
+    Say(fmt::format(
+        "{} users got no handle, because their nicks are taken or break the cluster's rules for "
+        "handles ([names] in cluster.toml; `up --irc-names` allows all nicks)",
+        imported->unnamed));
   }
   return kExitOk;
 }

@@ -33,7 +33,7 @@ struct Owner {
 };
 Result<Owner> FindOwner(const Globals& globals, const Options& options) {
   if (options.user.empty() == options.group.empty()) {
-    return Status::BadRequest("whose? One of --user and --group is needed");
+    return Status::BadRequest("name the owner with one of --user and --group");
   }
   const bool is_group = options.user.empty();
   ASSIGN_OR_RETURN(Connection connection, ConnectCluster(globals));
@@ -49,7 +49,7 @@ int Claim(const Globals& globals, const Options& options) {
   if (!owner.ok()) return PrintError("name claim", owner.status());
   return PrintChanged("name claim",
                       owner->connection.client->ClaimHandle(owner->account.uin, options.name),
-                      globals.format, "claimed", "it was its own already");
+                      globals.format, "claimed", "it already had this handle");
 }
 
 int Release(const Globals& globals, const Options& options) {
@@ -58,7 +58,7 @@ int Release(const Globals& globals, const Options& options) {
   return PrintChanged(
       "name release",
       owner->connection.client->Change(core::ReleaseHandle{owner->account.uin, options.name}),
-      globals.format, "released; nobody else gets it for a while", "it had no such name");
+      globals.format, "released; nobody else can claim it for a while", "it had no such handle");
 }
 
 int Rename(const Globals& globals, const Options& options) {
@@ -67,7 +67,7 @@ int Rename(const Globals& globals, const Options& options) {
   return PrintChanged(
       "name rename",
       owner->connection.client->RenameHandle(owner->account.uin, options.name, options.new_name),
-      globals.format, "renamed", "it was so already");
+      globals.format, "renamed", "nothing changed");
 }
 
 int Transfer(const Globals& globals, const Options& options) {
@@ -78,7 +78,7 @@ int Transfer(const Globals& globals, const Options& options) {
   if (!heir.ok()) return PrintError("name transfer", heir.status());
   return PrintChanged("name transfer",
                       client.TransferHandle(owner->account.uin, options.name, heir->uin),
-                      globals.format, "transferred", "it was so already");
+                      globals.format, "transferred", "nothing changed");
 }
 
 int Show(const Globals& globals, const Options& options) {
@@ -228,13 +228,13 @@ int MovePartition(const Globals& globals, const Options& options) {
   }
   const core::HandleOptions& names = connection->config.messaging.handles;
   if (options.partition >= names.partitions) {
-    return PrintError(kVerb, Status::BadRequest(fmt::format("there are {} partitions, from 0 on",
-                                                            names.partitions)));
+    return PrintError(kVerb, Status::BadRequest(fmt::format(
+                                 "there are {} partitions, numbered from 0", names.partitions)));
   }
   const core::MoveHome move{core::HandlePartition(options.partition, names),
                             connection->config.FindRegion(options.to)->incarnation};
   return PrintChanged(kVerb, connection->client->Change(move), globals.format,
-                      "moved; it is served there in a moment", "it was there already");
+                      "moved; its new home will serve it in a moment", "it was already there");
 }
 
 }  // namespace

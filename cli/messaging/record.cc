@@ -31,7 +31,7 @@ Result<std::optional<core::Stamp>> ParseVersion(const std::string& text) {
   const std::optional<core::Stamp> version = core::ParsePlace(text);
   if (version) return version;
   return Status::BadRequest(
-      fmt::format("a version is as in 0.1.17, or none; found {}", Printable(text)));
+      fmt::format("expected a version like 0.1.17, or none; found {}", Printable(text)));
 }
 
 int PrintWritten(const char* verb, const Result<router::RecordWritten>& written, Format format,
@@ -83,7 +83,7 @@ int Put(const Globals& globals, const Options& options) {
   if (!found.ok()) return PrintError("record put", found.status());
   const auto written = found->client->WriteRecord(
       core::PutRecord{found->user.uin, options.table, options.key, options.value, {}, *expects});
-  return PrintWritten("record put", written, globals.format, "put", "it was so already");
+  return PrintWritten("record put", written, globals.format, "put", "nothing changed");
 }
 
 int Delete(const Globals& globals, const Options& options) {
@@ -93,7 +93,8 @@ int Delete(const Globals& globals, const Options& options) {
   if (!found.ok()) return PrintError("record delete", found.status());
   const auto written = found->client->WriteRecord(
       core::DeleteRecord{found->user.uin, options.table, options.key, {}, *expects});
-  return PrintWritten("record delete", written, globals.format, "deleted", "there was none");
+  return PrintWritten("record delete", written, globals.format, "deleted",
+                      "there was no such record");
 }
 
 int Get(const Globals& globals, const Options& options) {

@@ -40,7 +40,7 @@ struct Sent {
 
 Result<Sent> SendOne(const Globals& globals, const Options& options) {
   if (options.to.empty() == options.group.empty()) {
-    return Status::BadRequest("to whom? Name one of --to USER and --group GROUP");
+    return Status::BadRequest("name the recipient with one of --to USER and --group GROUP");
   }
   ASSIGN_OR_RETURN(const auto connection, ConnectCluster(globals));
   router::Client& client = *connection.client;
@@ -56,9 +56,10 @@ Result<Sent> SendOne(const Globals& globals, const Options& options) {
   if (!message.ok()) {
     const core::Code code = message.status().code();
     if (code == core::Code::kNoQuorum || code == core::Code::kUnavailable) {
-      Say(fmt::format(
-          "whether it was sent is unknown; to ask again without sending it twice: --id {}",
-          sent.id.value()));
+      Say(
+          fmt::format("it is not known whether the message was sent; to retry without sending it "
+                      "twice, add --id {}",
+                      sent.id.value()));
     }
     return message.status();
   }
@@ -83,7 +84,7 @@ int Recall(const Globals& globals, const Options& options) {
   if (!found.ok()) return PrintError("recall", found.status());
   const auto changed = found->client->Change(
       core::RecallMessage{found->user.uin, core::ClientMessageId(options.id)});
-  return PrintChanged("recall", changed, globals.format, "recalled", "it was recalled already");
+  return PrintChanged("recall", changed, globals.format, "recalled", "it was already recalled");
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ void PrintPage(const Globals& globals, const router::SyncResult& page) {
     PrintAsLines(core::InReadingOrder(page.messages));
     for (const router::LostName& lost : page.lost_names) {
       Say(
-          fmt::format("the name {} belongs to user {}, who had it first: claim another one, and "
+          fmt::format("the handle {} belongs to user {}, who had it first; claim another one, and "
                       "release this one (`homeport name release`)",
                       Printable(lost.name), lost.owner.value()));
     }
@@ -81,7 +81,7 @@ int Sync(const Globals& globals, const Options& options) {
     first = false;
   } while (options.follow);
   if (globals.format == Format::kTable)
-    Say(fmt::format("go on from here with --snapshot {}", snapshot));
+    Say(fmt::format("continue from here with --snapshot {}", snapshot));
   return kExitOk;
 }
 
@@ -93,7 +93,7 @@ core::Result<core::Stamp> LastOf(router::Client& client, core::Uin user, core::U
     if (at->with() == with && !at->is_recall)
       return core::Stamp{at->epoch, core::Version(at->version)};
   }
-  return core::Status::BadRequest("nothing of this conversation is in the inbox");
+  return core::Status::BadRequest("the inbox has no message of this conversation");
 }
 
 core::Result<bool> MarkRead(const Globals& globals, const Options& options) {
@@ -105,7 +105,7 @@ core::Result<bool> MarkRead(const Globals& globals, const Options& options) {
                   in_group ? options.group : options.with));
   std::optional<core::Stamp> through = core::ParsePlace(options.through);
   if (!options.through.empty() && !through) {
-    return core::Status::BadRequest("--through is no place of a message, as 0.0.17");
+    return core::Status::BadRequest("--through must be a message position like 0.0.17");
   }
   if (!through) {
     ASSIGN_OR_RETURN(through, LastOf(*found.client, found.user.uin, with.uin));
@@ -130,11 +130,11 @@ void AddSync(CommandLine& line) {
                    "acknowledges the earlier response")
       ->type_name("NUMBER");
   sync->add_flag("--follow", options->follow, "Keep printing messages as they arrive");
-  flags::App* read = line.Add(&line.app, "read", "Mark a conversation as read",
-                              [&globals = line.globals, options] {
-                                return PrintChanged("read", MarkRead(globals, *options),
-                                                    globals.format, "read", "it was read already");
-                              });
+  flags::App* read = line.Add(
+      &line.app, "read", "Mark a conversation as read", [&globals = line.globals, options] {
+        return PrintChanged("read", MarkRead(globals, *options), globals.format, "read",
+                            "it was already marked as read");
+      });
   read->add_option("user", options->user, "The user's account name")->required();
   flags::App* whom = read->add_option_group("conversation");
   whom->add_option("--with", options->with, "Mark the conversation with this user")

@@ -52,7 +52,7 @@ int Set(const Globals& globals, const std::string& name, const std::vector<std::
     profile.fields.push_back({field.substr(0, equals), field.substr(equals + 1)});
   }
   return PrintChanged("user set", found->client->Change(profile), globals.format, "done",
-                      "it was so already");
+                      "nothing changed");
 }
 
 int List(const Globals& globals) {

@@ -30,7 +30,7 @@ Result<std::set<Uin>> ReadDrainedList(const std::string& path) {
     const auto read = std::from_chars(line.data(), end, uin);
     if (read.ec != std::errc() || read.ptr != end) {
       return Status::BadRequest(
-          fmt::format("{} is no list of a drained region: {} is no uin (line {})", path,
+          fmt::format("{} is not a list of drained users: {} is not a uin (line {})", path,
                       Printable(line.substr(0, 40)), numbered.number));
     }
     who.insert(Uin(uin));

@@ -34,11 +34,11 @@ int BringHome(const Globals& globals, router::Client* client, const std::string&
                {"seconds", moved.seconds},
                {"journal", moved.journal}});
   } else {
-    PrintLine(fmt::format("{} users, groups and partitions of names are at home in {} again",
+    PrintLine(fmt::format("{} users, groups and handle partitions are back in {}",
                           FormatCount(moved.counts.moved), region.name));
   }
   if (moved.ok) return kExitOk;
-  return PrintError(command, moved.why, "the same command tries the rest again");
+  return PrintError(command, moved.why, "run the same command again to retry the rest");
 }
 
 }  // namespace homeport::cli

@@ -80,7 +80,7 @@ Result<Chosen> OfList(router::Client& client, const Options& options) {
     if (user.home_region != options.to) homes.insert(user.home_region);
   }
   if (chosen.who.empty()) {
-    return Status::BadRequest(fmt::format("{} names nobody", options.file));
+    return Status::BadRequest(fmt::format("{} lists no users", options.file));
   }
   chosen.from.assign(homes.begin(), homes.end());
   return chosen;
@@ -92,12 +92,12 @@ Result<Chosen> OfName(router::Client& client, const Options& options) {
     const auto mover =
         FindMoverOf(LoadJournal(client, user.home_region), options.name, user.home_region, NowMs());
     return Status::Refused(
-        fmt::format("{} is moving to {} already{}; it is served there in a moment",
+        fmt::format("{} is already moving to {}{}; it will be served there in a moment",
                     Printable(options.name), user.home_region, mover ? ", " + ByWhom(*mover) : ""));
   }
   if (user.home_region == options.to) {
     return Status::BadRequest(
-        fmt::format("{} is at home in {} already", Printable(options.name), options.to));
+        fmt::format("{} already has the home region {}", Printable(options.name), options.to));
   }
   return Chosen{{user.uin}, {}};
 }
@@ -135,7 +135,7 @@ Status CheckRegions(const Globals& globals, const ClusterConfig& config, const O
   if (options.from.empty()) return {};
   RETURN_IF_ERROR(CheckRegion(config, options.from));
   if (options.from == options.to) {
-    return Status::BadRequest("from a region to itself nobody moves");
+    return Status::BadRequest("--from and --to name the same region");
   }
   return CheckLives(globals, config, options.from);
 }
@@ -143,7 +143,7 @@ Status CheckRegions(const Globals& globals, const ClusterConfig& config, const O
 int Migrate(const Globals& globals, const Options& options) {
   const int ways = !options.name.empty() + !options.file.empty() + !options.from.empty();
   if (ways != 1) {
-    Say("user migrate: whom? One of NAME, --users FILE and --from REGION is needed");
+    Say("user migrate: name the users with one of NAME, --users FILE and --from REGION");
     return kExitUsage;
   }
   constexpr const char* kVerb = "user migrate";
@@ -180,7 +180,7 @@ int Migrate(const Globals& globals, const Options& options) {
   const Moved moved = mover.End();
   Print(moved, globals.format);
   if (moved.ok) return kExitOk;
-  return PrintError(kVerb, moved.why, "the same command tries the rest again");
+  return PrintError(kVerb, moved.why, "run the same command again to retry the rest");
 }
 
 }  // namespace

@@ -63,7 +63,7 @@ void Migrator::GiveUpWaiting() {
   waits_.reset();
   counts_.failed += left;
   failures_.push_back(
-      fmt::format("{} whose home did not answer in time; they may move all the same", left));
+      fmt::format("{} accounts whose home did not respond in time; they may still move", left));
 }
 
 void Migrator::Ask(const core::MoveHome& move) {
@@ -90,7 +90,7 @@ void Migrator::Failed(const core::MoveHome& move, const core::Status& why) {
   Note(move, why);
   if (why.code() != core::Code::kRefused) return;
   if (++refused_in_a_row_ >= options_.refused_max) {
-    why_stopped_ = fmt::format("{} were refused one after the other", refused_in_a_row_);
+    why_stopped_ = fmt::format("{} moves in a row were refused", refused_in_a_row_);
   }
 }
 
@@ -99,8 +99,8 @@ void Migrator::Unarrived(const core::MoveHome& move, const core::Status& why) {
   Note(move, why);
   if (counts_.unarrived >= options_.unarrived_max) {
     why_stopped_ = fmt::format(
-        "{} have left their home, and their new one does not say that it serves them; they are "
-        "served when it does",
+        "{} accounts have left their old home, but their new home has not confirmed that it serves "
+        "them; they will be served once it does",
         counts_.unarrived);
   }
 }

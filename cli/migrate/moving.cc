@@ -36,7 +36,8 @@ void AddRate(flags::App* verb, std::string* rate) {
       ->type_name("RATE")
       ->capture_default_str()
       ->check([](const std::string& text) {
-        return text.empty() ? std::string("a number of moves a second is missing, as 200/s") : "";
+        return text.empty() ? std::string("expected a number of moves per second, as in 200/s")
+                            : "";
       });
 }
 
@@ -48,8 +49,8 @@ Result<double> ParseRate(const std::string& text) {
   std::istringstream in(number);
   in >> rate;
   if (in.fail() || !in.eof() || rate < 0) {
-    return Status::BadRequest(
-        fmt::format("a rate is a number of moves a second, as 200/s; found {}", Printable(text)));
+    return Status::BadRequest(fmt::format(
+        "expected a number of moves per second, as in 200/s; found {}", Printable(text)));
   }
   return rate;
 }
@@ -111,7 +112,7 @@ Moved Mover::End(const std::string& missing) {
   std::vector<std::string> lines;
   for (const std::string& failure : failures_) lines.push_back("not moved: " + failure);
   if (!why_stopped_.empty()) lines.push_back("stopped: " + why_stopped_);
-  if (interrupted) lines.push_back("stopped by Ctrl-C; the same command goes on where this ended");
+  if (interrupted) lines.push_back("stopped by Ctrl-C; run the same command again to resume");
   if (!why_ended_.empty()) lines.push_back("stopped: " + why_ended_);
   if (!missing.empty()) lines.push_back(missing);
   for (const std::string& line : lines) Say(line);

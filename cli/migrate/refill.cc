@@ -31,8 +31,8 @@ struct Options {
 Result<std::set<Uin>> ReadList(const std::string& path) {
   if (core::Exists(path)) return ReadDrainedList(path);
   return Status::BadRequest(
-      fmt::format("there is no {}: `region drain` writes it, on the machine where it is given; "
-                  "--list names another file",
+      fmt::format("{} does not exist: `region drain` writes it on the machine where it runs; use "
+                  "--list to name another file",
                   path));
 }
 
@@ -43,7 +43,7 @@ Status CheckOpen(const Globals& globals, const ClusterConfig& config, const std:
     const RegionState* state =
         core::FindState(known, config.FindRegion(region)->incarnation, order);
     if (state == nullptr || !state->on) continue;
-    return Status::Refused(fmt::format("{}; `homeport region un{} {}` first",
+    return Status::Refused(fmt::format("{}; run `homeport region un{} {}` first",
                                        DescribeOrder(config, *state), core::OrderName(order),
                                        region));
   }
@@ -70,8 +70,9 @@ Result<Away> WhoIsAway(router::Client& client, const core::RegionConfig& region,
     }
   }
   if (!listed.empty() && away.unknown.size() == listed.size()) {
-    return Status::BadRequest(fmt::format("{} knows none of the {} in the list: is it another's?",
-                                          region.name, listed.size()));
+    return Status::BadRequest(
+        fmt::format("{} knows none of the {} accounts in the list; is it the right list?",
+                    region.name, listed.size()));
   }
   away.home.from.assign(from.begin(), from.end());
   return away;
@@ -97,8 +98,8 @@ int Refill(const Globals& globals, const Options& options) {
   if (!away.ok()) return PrintError(kVerb, away.status());
   if (listed->empty()) {
     Say(
-        fmt::format("{} is empty: all are back, or the drain was given on another machine, which "
-                    "`homeport history` names",
+        fmt::format("{} is empty: either all users are back, or the drain ran on another machine, "
+                    "which `homeport history` names",
                     *path));
   }
   const int code = BringHome(globals, &client, "refill", region, std::move(away->home), *rate);
@@ -107,15 +108,16 @@ int Refill(const Globals& globals, const Options& options) {
   const auto left = WhoIsAway(client, region, *listed);
   if (!left.ok()) return PrintError(kVerb, left.status());
   if (!left->home.moves.empty()) {
-    return PrintError(
-        kVerb, Status::Unavailable(fmt::format("{} are still elsewhere", left->home.moves.size())),
-        "the same command tries the rest again");
+    return PrintError(kVerb,
+                      Status::Unavailable(fmt::format("{} accounts are still in other regions",
+                                                      left->home.moves.size())),
+                      "run the same command again to retry the rest");
   }
   if (!left->unknown.empty()) {
-    Say(
-        fmt::format("{} does not know {} of the list, which keeps them: when all is read that a "
-                    "dead region had, the same command brings them back",
-                    region.name, left->unknown.size()));
+    Say(fmt::format(
+        "{} does not know {} accounts in the list, so they stay listed; once the failed region's "
+        "entries are reconciled, run the same command again to bring them back",
+        region.name, left->unknown.size()));
   }
   // Or somebody drains it again, whose list this is.
   if (!CheckOpen(globals, config, options.region).ok()) return kExitOk;

@@ -17,13 +17,13 @@ Result<NamedStream> ParseStream(const ClusterConfig& config, std::string_view na
   const auto parsed = std::from_chars(number.data(), number.data() + number.size(), shard);
   if (number.empty() || parsed.ec != std::errc() || parsed.ptr != number.data() + number.size()) {
     return Status::BadRequest(
-        fmt::format("'{}' is no stream: expected region/shard, as in {}/0", name,
+        fmt::format("'{}' is not a stream: expected region/shard, as in {}/0", name,
                     config.regions.empty() ? "sh" : config.regions.front().name));
   }
   RETURN_IF_ERROR(CheckRegion(config, region));
   if (shard >= config.shards) {
     return Status::BadRequest(
-        fmt::format("there is no shard {}; there are 0 to {}", shard, config.shards - 1));
+        fmt::format("there is no shard {}; the shards are 0 to {}", shard, config.shards - 1));
   }
   NamedStream stream;
   stream.region = config.FindRegion(region);

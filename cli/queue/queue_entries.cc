@@ -73,8 +73,8 @@ Result<End> ReadEntries(const Globals& globals, const NamedStream& stream, Seq f
     if (status.heard && status.next > status.committed) return End();
     if (!entries.empty()) give_up = core::SteadyNow() + within;
     if (core::SteadyNow() >= give_up) {
-      return Status::Unavailable(
-          fmt::format("no replica of {} gives entry {}", stream.region->name, status.next.value()));
+      return Status::Unavailable(fmt::format("no replica of {} returns entry {}",
+                                             stream.region->name, status.next.value()));
     }
   }
   return End();
@@ -98,8 +98,8 @@ int Tell(std::string_view what, const NamedStream& stream, const End& end) {
   const auto* nowhere = std::get_if<HeldNowhere>(&end);
   if (nowhere == nullptr) return kExitOk;
   Say(
-      fmt::format("homeport: {} failed: HELD NOWHERE: entry {} of {} is committed, and no replica "
-                  "that answers has it",
+      fmt::format("homeport: {} failed: HELD NOWHERE: entry {} of {} is committed, but no replica "
+                  "that responds has it",
                   what, nowhere->seq.value(), stream.name));
   Say(
       fmt::format("  try: start every replica of {}, and keep their directories "
@@ -296,7 +296,7 @@ int Dump(const Globals& globals, const Options& options) {
     file.reset(std::fopen(options.out.c_str(), "wx"));
     if (!file) {
       return PrintError("queue dump", Status::Io(fmt::format(
-                                          "cannot make {}; it must not exist yet", options.out)));
+                                          "cannot create {}; it must not exist yet", options.out)));
     }
   }
   std::FILE* const out = file ? file.get() : stdout;
@@ -321,7 +321,7 @@ int Dump(const Globals& globals, const Options& options) {
   }
   if (std::fflush(out) != 0 || std::ferror(out) != 0) {
     return PrintError("queue dump",
-                      Status::Io("the output could not be written whole; is the disk full?"));
+                      Status::Io("the output could not be written completely; is the disk full?"));
   }
   Say(fmt::format("{} entries of {}", FormatCount(entries), stream->name));
   return Tell("queue dump", *stream, *end);

@@ -79,7 +79,7 @@ bool Has(const QueueGroups& groups, uint32_t id) {
 // Until the group is there, or gone, and the writers know. A daemon that restarts is waited for.
 Status WaitUntil(router::Client& client, const Options& options, bool gone, bool* done) {
   const core::Instant end = core::SteadyNow() + std::chrono::seconds(options.wait_s);
-  std::string why = "the region's daemon did not answer";
+  std::string why = "the region's daemon did not respond";
   std::string told;
   while (true) {
     const auto groups = client.QueueGroupsOf(options.region);
@@ -88,7 +88,7 @@ Status WaitUntil(router::Client& client, const Options& options, bool gone, bool
         *done = true;
         return {};
       }
-      why = "its writers take their streams over";
+      why = "its writers are recovering their streams";
       for (const QueueGroup& group : groups->groups) {
         if (gone && group.id == options.group && !group.why_not_retired.empty()) {
           why = group.why_not_retired;
@@ -96,12 +96,12 @@ Status WaitUntil(router::Client& client, const Options& options, bool gone, bool
       }
     }
     if (core::SteadyNow() >= end) break;
-    if (why != told) Say(fmt::format("{} waits: {}", options.region, told = why));
+    if (why != told) Say(fmt::format("{} is waiting: {}", options.region, told = why));
     std::this_thread::sleep_for(kLookEvery);
   }
   if (options.wait_s == 0) return {};
-  return Status::Unavailable(
-      fmt::format("not within {} s, and it goes on: {}", options.wait_s, why));
+  return Status::Unavailable(fmt::format(
+      "the change did not finish within {} s and is still running: {}", options.wait_s, why));
 }
 
 int Report(const Globals& globals, const std::string& command, const Options& options,
@@ -134,9 +134,10 @@ int Add(const Globals& globals, Options options) {
         command,
         Status::BadRequest(
             fmt::format("{} has no group {} of {}", config.file, options.group, options.region)),
-        fmt::format("add three [[region.replica]] with `group = {}` to {}, there and wherever its "
-                    "replicas will run, and start them: homeportd --role replica --new",
-                    options.group, options.region));
+        fmt::format(
+            "add three [[region.replica]] tables with `group = {}` to {}, in that file and on the "
+            "hosts of the new replicas, and start the replicas with homeportd --role replica --new",
+            options.group, options.region));
   }
   std::array<std::string, 3> endpoints;
   for (size_t slot = 0; slot < 3; ++slot) endpoints[slot] = region.replicas[*first + slot].endpoint;
@@ -144,11 +145,10 @@ int Add(const Globals& globals, Options options) {
   if (!result.ok()) return PrintError(command, result.status());
   bool done = false;
   const Status waited = WaitUntil(*connection->client, options, false, &done);
-  return Report(
-      globals, command, options, *result, waited, done,
-      result->changed
-          ? fmt::format("group {} of {} is there", result->group, options.region)
-          : fmt::format("group {} of {} was there already", result->group, options.region));
+  return Report(globals, command, options, *result, waited, done,
+                result->changed
+                    ? fmt::format("group {} of {} was added", result->group, options.region)
+                    : fmt::format("group {} of {} already exists", result->group, options.region));
 }
 
 int Drain(const Globals& globals, const Options& options) {
@@ -162,15 +162,14 @@ int Drain(const Globals& globals, const Options& options) {
   if (!result.ok()) return PrintError(command, result.status());
   bool done = false;
   const Status waited = WaitUntil(*connection->client, options, true, &done);
-  std::string what =
-      done ? fmt::format(
-                 "group {} of {} is retired: stop its replicas, and take them out of every "
-                 "cluster.toml",
-                 options.group, options.region)
-           : fmt::format(
-                 "group {} of {} drains; until `homeport queue group list` does not have it "
-                 "any more its replicas must stay",
-                 options.group, options.region);
+  std::string what = done ? fmt::format(
+                                "group {} of {} is retired: stop its replicas, and remove them "
+                                "from every cluster.toml",
+                                options.group, options.region)
+                          : fmt::format(
+                                "group {} of {} is draining; keep its replicas running until "
+                                "`homeport queue group list` no longer shows it",
+                                options.group, options.region);
   return Report(globals, command, options, *result, waited, done, what);
 }
 

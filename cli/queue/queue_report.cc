@@ -51,8 +51,9 @@ std::string Megabytes(uint64_t bytes) {
 std::vector<std::string> WhatIsLacking(const std::string& region,
                                        const std::optional<router::QueueGroups>& known) {
   if (!known) {
-    return {
-        fmt::format("{}: what its replicas lack is not known: its daemon does not answer", region)};
+    return {fmt::format(
+        "{}: it is not known which entries its replicas lack, because its daemon does not respond",
+        region)};
   }
   std::vector<std::string> lines;
   for (const router::ReplicaLack& lack : known->lacking) {
@@ -67,7 +68,7 @@ std::vector<std::string> WhatIsLacking(const std::string& region,
   }
   if (!known->looks_complete) {
     lines.push_back(
-        fmt::format("{}: not all streams were looked at since its daemon started", region));
+        fmt::format("{}: not all streams have been checked since its daemon started", region));
   } else if (lines.empty()) {
     lines.push_back(fmt::format("{}: every replica has all entries", region));
   }

@@ -160,7 +160,7 @@ void PrintStreams(const std::vector<RegionQueue>& queues) {
     for (const StreamReport& stream : queue.report.streams) {
       table.Add({StreamName(*queue.region, stream.stream),
                  fmt::format("{}{}", stream.chain_epoch.value() >> quorum_queue::kEpochRandomBits,
-                             stream.taking_over() ? " (taken over)" : ""),
+                             stream.taking_over() ? " (in writer recovery)" : ""),
                  FormatCount(stream.committed.value()), FormatCount(stream.trimmed.value()),
                  FormatCount(stream.last.value()), CommittedOfEach(queue.report, stream.stream)});
     }

@@ -111,7 +111,7 @@ void PrintTables(const VerifiedLog& log) {
                  std::to_string(stream.committed.value()), std::to_string(stream.trimmed.value()),
                  std::to_string(stream.last.value()), std::to_string(stream.entries),
                  std::to_string(stream.missing),
-                 stream.doubtful ? "in doubt: no fence answered" : ""});
+                 stream.doubtful ? "in doubt: does not respond to fences" : ""});
   }
   if (!streams.empty()) streams.Print();
   if (!log.refusal.empty()) PrintLine("the replica would not start: " + log.refusal);

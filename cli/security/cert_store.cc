@@ -151,7 +151,7 @@ Result<size_t> CertStore::RetireOldAuthorities() const {
     if (entry.certificate.identity &&
         !core::IsSignedBy(entry.certificate.pem, authority.certificate)) {
       return Status::Refused(fmt::format(
-          "{} is still of an old CA; run `homeport cert renew` first, or remove the file",
+          "{} was signed by an old CA; run `homeport cert renew` first, or remove the file",
           PathOf(entry.file)));
     }
   }

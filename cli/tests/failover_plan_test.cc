@@ -62,7 +62,7 @@ TEST_F(FailoverPlanTest, WhatTheHeirLacksAndAnotherHasIsNotMissing) {
   EXPECT_EQ(plan.missing, 0u);
   EXPECT_TRUE(plan.users.empty());
   EXPECT_EQ(plan.silent_s, 3.0);
-  EXPECT_TRUE(Says(plan, "no replica of sh answers"));
+  EXPECT_TRUE(Says(plan, "no replica of sh responds"));
 }
 
 TEST_F(FailoverPlanTest, WhatNobodyAppliedIsMissingWithItsUsersAndItsTime) {
@@ -83,7 +83,7 @@ TEST_F(FailoverPlanTest, WhatItsReplicasHaveCounts) {
   const FailoverPlan plan = MakeFailoverPlan(facts_);
   EXPECT_EQ(plan.missing, 5u);
   EXPECT_TRUE(plan.drains_first);
-  EXPECT_TRUE(Says(plan, "brings over all"));
+  EXPECT_TRUE(Says(plan, "recovers all their entries"));
 }
 
 TEST_F(FailoverPlanTest, WhoMayBeAliveIsSaid) {

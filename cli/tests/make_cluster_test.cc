@@ -120,7 +120,7 @@ TEST_F(MakeClusterTest, TakesAnEmptyDirectory) {
 
 TEST_F(MakeClusterTest, RefusesAClusterThatIsThere) {
   ASSERT_TRUE(MakeCluster(options_).ok());
-  EXPECT_NE(Refused().find("is a cluster already"), std::string::npos);
+  EXPECT_NE(Refused().find("already holds a cluster"), std::string::npos);
 }
 
 TEST_F(MakeClusterTest, RefusesADirectoryOfSomethingElse) {

@@ -37,19 +37,19 @@ TEST(WhoMovesTest, TheSecondWhoMovesUsersOfARegionGivesWay) {
   const auto drain = Command(2, "drain", "sh --to ca", {"sh"});
   const auto list = Command(3, "migrate", "--users names --to ca", {"hk", "sh"});
   const auto home = Command(4, "failback", "ca", {"hk"});
-  EXPECT_EQ(Both(migrate, drain), "users of sh are moved");
-  EXPECT_EQ(Both(drain, list), "users of sh are moved");
-  EXPECT_EQ(Both(list, home), "users of hk are moved");
+  EXPECT_EQ(Both(migrate, drain), "users of sh are being moved");
+  EXPECT_EQ(Both(drain, list), "users of sh are being moved");
+  EXPECT_EQ(Both(list, home), "users of hk are being moved");
   EXPECT_EQ(Both(migrate, home), "");
 }
 
 TEST(WhoMovesTest, WhoBringsUsersHomeIsNotWorkedAgainst) {
   const auto home = Command(1, "failback", "sh", {"hk"});
-  EXPECT_EQ(Both(home, Command(2, "drain", "sh --to ca", {"sh"})), "users of sh are moved");
+  EXPECT_EQ(Both(home, Command(2, "drain", "sh --to ca", {"sh"})), "users of sh are being moved");
   EXPECT_EQ(Both(home, Command(2, "migrate", "--from ca --to sh", {"ca"})), "");
   EXPECT_EQ(Both(home, Command(2, "failback", "sh", {"hk", "ca"})), "") << "the same goes on";
   const auto refill = Command(1, "refill", "sh", {"hk"});
-  EXPECT_EQ(Both(refill, Command(2, "drain", "sh --to ca", {"sh"})), "users of sh are moved");
+  EXPECT_EQ(Both(refill, Command(2, "drain", "sh --to ca", {"sh"})), "users of sh are being moved");
 }
 
 // Its command was killed, and given again.
@@ -67,7 +67,7 @@ TEST(WhoMovesTest, WhatTheSameCommandHasEndedIsOver) {
 
 TEST(WhoMovesTest, OneUserGoesOneWay) {
   const auto first = Command(1, "migrate", "carol --to hk --rate 1/s");
-  EXPECT_EQ(Both(first, Command(2, "migrate", "carol --to ca")), "carol is moved");
+  EXPECT_EQ(Both(first, Command(2, "migrate", "carol --to ca")), "carol is being moved");
   EXPECT_EQ(Both(first, Command(2, "migrate", "carol --to hk")), "") << "the same goes on";
   EXPECT_EQ(Both(first, Command(2, "migrate", "caro --to ca")), "");
   EXPECT_EQ(Both(Command(1, "drain", "sh --to hk", {"sh"}), Command(2, "migrate", "carol --to ca")),
@@ -77,7 +77,8 @@ TEST(WhoMovesTest, OneUserGoesOneWay) {
 
 TEST(WhoMovesTest, OneConflictIsResolvedOneWay) {
   const auto first = Command(1, kResolveKind, "0123 --keep old");
-  EXPECT_EQ(Both(first, Command(2, kResolveKind, "0123 --keep new")), "conflict 0123 is resolved");
+  EXPECT_EQ(Both(first, Command(2, kResolveKind, "0123 --keep new")),
+            "conflict 0123 is being resolved");
   EXPECT_EQ(Both(first, Command(2, kResolveKind, "0123 --keep old")), "");
   EXPECT_EQ(Both(first, Command(2, kResolveKind, "012 --keep new")), "");
 }

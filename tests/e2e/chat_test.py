@@ -92,7 +92,8 @@ def chooses(cluster):
     cluster.run("chat", "carol", stdin=b"/to bob\nfor bob\n/group club\nfor all\n/to alice\nfor alice")
     c.wait_for("bob has his", lambda: new("bob", bobs) == ["for all", "for bob"])
     c.wait_for("alice has hers", lambda: new("alice", alices) == ["for alice", "for all"])
-    for lines, words in ((b"hello\n", "to whom?"), (b"/to bob\n/to nobody\nnot for bob\n", "no user nobody")):
+    for lines, words in ((b"hello\n", "has no recipient"),
+                         (b"/to bob\n/to nobody\nnot for bob\n", "no user nobody")):
         try:
             cluster.run("chat", "carol", stdin=lines)
         except c.CommandFailed as failed:

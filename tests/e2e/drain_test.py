@@ -59,9 +59,10 @@ def check_bad_input(cluster):
     refused(cluster, BAD_REQUEST, "no region nowhere", "region", "drain", "nowhere", "--to", "hk")
     refused(cluster, BAD_REQUEST, "no region nowhere", "region", "drain", "sh", "--to", "hk,nowhere")
     refused(cluster, BAD_REQUEST, "to itself", "region", "drain", "sh", "--to", "hk, sh")
-    refused(cluster, BAD_REQUEST, "drain to where", "region", "drain", "sh", "--to", ",")
+    refused(cluster, BAD_REQUEST, "name the regions", "region", "drain", "sh", "--to", ",")
     for rate in ("fast", "-1", "200/m"):
-        refused(cluster, BAD_REQUEST, "a rate is", "region", "drain", "sh", "--to", "hk", f"--rate={rate}")
+        refused(cluster, BAD_REQUEST, "moves per second", "region", "drain", "sh", "--to", "hk",
+                f"--rate={rate}")
     refused(cluster, BAD_REQUEST, "no region nowhere", "region", "block", "nowhere")
     refused(cluster, 2, "a number from 0 on", "region", "failover", "apply", "sh", "--to", "hk", "--max-missing", "-1")
     refused(cluster, BAD_REQUEST, "no record 99", "history", "show", "99")
@@ -94,7 +95,8 @@ def drain(cluster):
     c.check(sum(homes(cluster).values()) == USERS + sum(LOCALS.values()) and len(homes(cluster)) == 2, homes(cluster))
     cluster.run("verify")  # all regions know
     refused(cluster, REFUSED, "sh is drained", "user", "migrate", name(0), "--to", "sh")
-    refused(cluster, REFUSED, "choose another heir", "region", "failover", "plan", "ca", "--to", "sh")
+    refused(cluster, REFUSED, "choose another successor", "region", "failover", "plan", "ca",
+            "--to", "sh")
     return done
 
 

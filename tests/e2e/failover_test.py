@@ -126,21 +126,23 @@ def region(cluster, name):
 
 
 def bad_input(cluster):
-    cluster.refused(BAD_REQUEST, "by itself", "region", "failover", "plan", "sh", "--to", "sh")
+    cluster.refused(BAD_REQUEST, "to itself", "region", "failover", "plan", "sh", "--to", "sh")
     cluster.refused(BAD_REQUEST, "no region nowhere", "region", "failover", "plan", "sh", "--to", "nowhere")
     cluster.refused(BAD_REQUEST, "no region nowhere", "region", "failover", "plan", "nowhere", "--to", "hk")
     cluster.refused(BAD_REQUEST, "add --confirm=sh", "region", "failover", "apply", "sh", "--to", "hk")
-    cluster.refused(BAD_REQUEST, "is not sh", "region", "failover", "apply", "sh", "--to", "hk", "--confirm=hk")
-    cluster.refused(BAD_REQUEST, "was not taken over", "region", "failover", "verify", "sh")
-    cluster.refused(BAD_REQUEST, "none is under way", "region", "failover", "abort")
+    cluster.refused(BAD_REQUEST, "does not match sh", "region", "failover", "apply", "sh", "--to",
+                    "hk", "--confirm=hk")
+    cluster.refused(BAD_REQUEST, "was not failed over", "region", "failover", "verify", "sh")
+    cluster.refused(BAD_REQUEST, "no failover is in progress", "region", "failover", "abort")
     cluster.run("region", "block", "hk")
-    cluster.refused(REFUSED, "choose another heir", "region", "failover", "plan", "sh", "--to", "hk")
+    cluster.refused(REFUSED, "choose another successor", "region", "failover", "plan", "sh", "--to",
+                    "hk")
     cluster.run("region", "unblock", "hk")
     status = cluster.json("region", "failover", "status")
     c.check(status == {"takeovers": [], "attempt": None}, status)
     plan = cluster.json("region", "failover", "plan", "sh", "--to", "hk")
     c.check(plan["dead"][0]["answers"] and plan["dead"][0]["recoverable"], plan)
-    c.check(len(plan["shards"]) == SHARDS and any("ANSWERS" in r for r in plan["remarks"]), plan)
+    c.check(len(plan["shards"]) == SHARDS and any("RESPONDS" in r for r in plan["remarks"]), plan)
 
 
 def failovers(cluster):
@@ -198,8 +200,10 @@ def killed_region(cluster, traffic):
     dead = region(cluster, "sh")["dead"]
     c.check(dead["takeover"] == 1 and dead["heir"] == "hk" and not dead["tail_known"], f"status says so: {dead}")
     c.wait_for("those that live are equal", cluster.equal)
-    cluster.refused(REFUSED, "sh is dead since", "region", "failover", "plan", "sh", "--to", "hk")
-    cluster.refused(REFUSED, "sh is dead since", "region", "failover", "plan", "ca", "--to", "sh")
+    cluster.refused(REFUSED, "sh has been dead since", "region", "failover", "plan", "sh", "--to",
+                    "hk")
+    cluster.refused(REFUSED, "sh has been dead since", "region", "failover", "plan", "ca", "--to",
+                    "sh")
     record = c.wait_for("its users are counted", lambda: next(
         (r for r in failovers(cluster) if r["state"] == "done" and "users" in r["counts"]), None))
     c.check(record["what"] == "sh --to hk" and record["counts"] == {"missing": 0, "users": 2}, record)

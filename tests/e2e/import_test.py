@@ -144,13 +144,13 @@ def again(cluster, files, seed):
     counts = import_logs(cluster, files, False, seed, ["--run", run])
     cluster.run("verify", timeout=600)
     compare(cluster, expected, counts)
-    c.check("once more" not in said(cluster), said(cluster))
+    c.check("sent again" not in said(cluster), said(cluster))
 
     expected = irc_reference.read_logs(files, before=expected)
     counts = import_logs(cluster, files, False, seed)
     cluster.run("verify", timeout=600)
     compare(cluster, expected, counts)
-    c.check("the group ubuntu is there already" in said(cluster), said(cluster))
+    c.check("the group ubuntu already exists" in said(cluster), said(cluster))
 
 
 def live(cluster, files, seed):

@@ -54,7 +54,8 @@ def main():
         c.check(done["missing"] == 0, done)
         done = cluster.json("region", "rejoin", "ca", timeout=240)
         c.check(done["left"] == 0 and done["conflicts"] == 0, done)
-        c.wait_for("status says that all is read", lambda: status_says(cluster, "all that only ca-3 had is read"))
+        c.wait_for("status says that all is read",
+                   lambda: status_says(cluster, "all entries that only ca-3 had are reconciled"))
         cluster.run("region", "failback", "ca")
         c.wait_for("she is at home again", lambda: cluster.json("user", "show", "carol", "--via", "ca")["home"] == "ca")
         c.wait_for("bob has it", lambda: texts(cluster, "bob"))

@@ -25,8 +25,9 @@ def regions(cluster):
 
 
 def refused(cluster):
-    c.check("there is a region sh already" in failed(cluster, 18, "region", "add", "sh"), "a name that is taken")
-    c.check("is no name" in failed(cluster, 18, "region", "add", "T K"), "no name")
+    c.check("region sh already exists" in failed(cluster, 18, "region", "add", "sh"),
+            "a name that is taken")
+    c.check("is not a valid region name" in failed(cluster, 18, "region", "add", "T K"), "no name")
     c.check("there is no region xx" in failed(cluster, 18, "region", "add", "tk", "--from", "xx"), "no source")
     other = os.path.join(cluster.data, "tk")
     os.mkdir(other)
@@ -43,7 +44,7 @@ def added_by_two(cluster):
                              stdout=subprocess.PIPE, stderr=subprocess.PIPE) for _ in range(2)]
     ended = [(*one.communicate(timeout=240), one.returncode) for one in both]
     c.check([code for _, _, code in ended] == [0, 0], ended)
-    told = [b"tk is being added already, by " in talk for _, talk, _ in ended]
+    told = [b"tk is already being added, by " in talk for _, talk, _ in ended]
     c.check(sorted(told) == [False, True], ended)
     (record,) = cluster.json("history")["history"]
     c.check(record["kind"] == "add" and record["state"] == "done", record)

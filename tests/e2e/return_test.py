@@ -32,7 +32,7 @@ def prepare(cluster):
     cluster.run("record", "put", "anna", "notes", "one", "before")
     cluster.run("record", "put", "anna", "notes", "two", "before")
     c.wait_for("all is replicated", cluster.equal)
-    cluster.refused(BAD_REQUEST, "was not taken over", "region", "rejoin", "sh")
+    cluster.refused(BAD_REQUEST, "was not failed over", "region", "rejoin", "sh")
     cluster.refused(BAD_REQUEST, "no region nowhere", "region", "rejoin", "nowhere")
 
 
@@ -57,7 +57,8 @@ def one_replica_is_left(cluster):
         cluster.kill("replica", "sh", replica)
     plan = cluster.json("region", "failover", "plan", "sh", "--to", "hk")
     c.check(plan["missing"] > 0 and not plan["drains_first"] and "alice" in plan["may_miss"], plan)
-    cluster.refused(REFUSED, "are in no region that lives", "region", "failover", "apply", "sh", "--to", "hk",
+    cluster.refused(REFUSED, "are in no surviving region", "region", "failover", "apply", "sh",
+                    "--to", "hk",
                     "--confirm=sh")
 
 
@@ -141,7 +142,8 @@ def check_two_operators(cluster):
     """Who would send users elsewhere while others bring them home is told."""
     first = cluster.start("region", "failback", "sh", "--rate", "1/s")
     c.wait_for("it has begun", lambda: cluster.json("history")["history"][-1]["kind"] == "failback")
-    cluster.refused(REFUSED, "users of hk are moved by ", "region", "drain", "hk", "--to", "ca")
+    cluster.refused(REFUSED, "users of hk are being moved by ", "region", "drain", "hk", "--to",
+                    "ca")
     first.kill()
     first.wait()
 

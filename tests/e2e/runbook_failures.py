@@ -185,7 +185,7 @@ def not_all_was_read(m):
         m.restart("sh", replica)
     begin_anew(m, "sh")
     said = m.says("region", "rejoin", "sh", "--wait", 5)
-    c.check("not all was read" in said, said)
+    c.check("not all entries were reconciled" in said, said)
     m.run("region", "failback", "sh")
     lives(m, "alice", "sh")
     c.check(b"acknowledged" in m.run("record", "get", "alice", "notes", "one", "--via", "sh"), "that is no loss")

@@ -233,7 +233,7 @@ def rotate_ca(cluster, load):
         c.wait_for(f"{port} trusts the new CA", lambda: is_served(port, new))
         c.check(is_served(port, old), f"{port} still trusts the old CA")
     load.flows()
-    cluster.refused(REFUSED, "still of an old CA", "cert", "retire-ca")
+    cluster.refused(REFUSED, "signed by an old CA", "cert", "retire-ca")
 
     load.step = "renew with the new CA"
     renew(cluster, load)
