@@ -56,7 +56,7 @@ capnp::ReaderOptions DecodeLimits(size_t bytes);
 template <class Root, class Read>
 Status Decode(std::string_view bytes, Read&& read) {
   if (bytes.size() % sizeof(capnp::word) != 0 || bytes.empty()) {
-    return Status::BadRequest("not a Cap'n Proto message: length is no multiple of 8");
+    return Status::BadRequest("not a Cap'n Proto message: length is not a multiple of 8");
   }
   try {
     AlignedWords words(bytes);

@@ -48,7 +48,7 @@ Result<std::string> Decompress(std::string_view compressed, uint64_t size) {
   static thread_local std::unique_ptr<ZSTD_DCtx, Free> context(ZSTD_createDCtx());
   // Asked before the memory is taken.
   const unsigned long long content = ZSTD_getFrameContentSize(compressed.data(), compressed.size());
-  if (content != size) return Status::BadRequest("compressed body is not of the size told");
+  if (content != size) return Status::BadRequest("compressed body does not have the declared size");
   std::string out(size, '\0');
   const size_t got = ZSTD_decompressDCtx(context.get(), out.data(), out.size(), compressed.data(),
                                          compressed.size());

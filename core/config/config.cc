@@ -96,8 +96,8 @@ Status ReadReplicas(const std::vector<const toml::table*>& tables, const std::st
     const bool is_first = i % 3 == 0;
     if (is_first ? replica.group <= before : replica.group != before) {
       return Status::BadRequest(
-          fmt::format("{}: key {}.group: expected three replicas of each group, groups ascending, "
-                      "found one of {} after one of {}",
+          fmt::format("{}: key {}.group: expected three replicas per group, in ascending order of "
+                      "groups, found a replica of group {} after one of group {}",
                       file, name, replica.group, before));
     }
     if (is_first) zones = Uniqueness(file);
@@ -128,7 +128,7 @@ Result<RegionConfig> ReadRegion(const toml::table& table, const std::string& fil
       reader.OptionalText("api_url", "a URL like \"https://sh.chat.example\"", IsPublicUrl);
   while (region.api_url.ends_with('/')) region.api_url.pop_back();
   if (region.api.empty() && !region.api_listen.empty() && region.api_url.empty()) {
-    reader.Fail("api_listen", "api or api_url beside it, to tell clients", "neither");
+    reader.Fail("api_listen", "api or api_url beside it, which clients are given", "neither");
   }
   if (reader.Has("directory")) {
     region.directory = reader.Text("directory", "a name of [a-z0-9-]{1,16}", IsRegionName);
@@ -437,7 +437,7 @@ Result<ClusterConfig> ReadCluster(const toml::table& table, const std::string& f
     config.*key.value = static_cast<uint32_t>(reader.Integer(
         key.key, key.min, key.max, fmt::format("a number from {} to {}", key.min, key.max)));
   }
-  constexpr std::string_view kOriginsExpected = "origins, with commas between";
+  constexpr std::string_view kOriginsExpected = "a comma-separated list of origins";
   const auto origins =
       NormalizeOrigins(reader.OptionalText("api_origins", kOriginsExpected, IsOrigins));
   if (origins.ok()) {

@@ -29,18 +29,18 @@ size_t CountCharacters(std::string_view utf8) {
 Status CheckLength(std::string_view name, const NameRules& rules) {
   const size_t length = rules.unicode ? CountCharacters(name) : name.size();
   if (length < rules.length_min) {
-    return Status::BadRequest(fmt::format("a name has at least {} characters, this one has {}",
-                                          rules.length_min, length));
+    return Status::BadRequest(fmt::format(
+        "a name must have at least {} characters, but this one has {}", rules.length_min, length));
   }
   if (length > rules.length_max) {
     return Status::TooLarge(
-        rules.length_max,
-        fmt::format("a name has at most {} characters, this one has {}", rules.length_max, length));
+        rules.length_max, fmt::format("a name may have at most {} characters, but this one has {}",
+                                      rules.length_max, length));
   }
   if (name.size() > kHandleBytesMax) {
-    return Status::TooLarge(
-        kHandleBytesMax,
-        fmt::format("a name has at most {} bytes, this one has {}", kHandleBytesMax, name.size()));
+    return Status::TooLarge(kHandleBytesMax,
+                            fmt::format("a name may have at most {} bytes, but this one has {}",
+                                        kHandleBytesMax, name.size()));
   }
   return {};
 }
@@ -57,25 +57,25 @@ std::string FoldName(std::string_view name, const NameRules& rules) {
 }
 
 Result<std::string> CheckHandle(std::string_view name, const NameRules& rules) {
-  if (rules.unicode && !IsUtf8(name)) return Status::BadRequest("a name is UTF-8");
+  if (rules.unicode && !IsUtf8(name)) return Status::BadRequest("a name must be valid UTF-8");
   RETURN_IF_ERROR(CheckLength(name, rules));
   const bool fits = std::all_of(name.begin(), name.end(), [&](char c) {
     if (!IsAscii(c)) return rules.unicode;
     return IsLetter(c) || IsDigit(c) || rules.marks.find(c) != std::string::npos;
   });
   if (!fits) {
-    return Status::BadRequest(fmt::format("a name has letters{}, digits and {}",
+    return Status::BadRequest(fmt::format("a name may contain only letters{}, digits and {}",
                                           rules.unicode ? "" : " from a to z", rules.marks));
   }
   const bool is_ascii = std::all_of(name.begin(), name.end(), IsAscii);
   if (!is_ascii) RETURN_IF_ERROR(CheckUnicodeName(name));
   if (rules.letter_first && !name.empty() &&
       !(IsAscii(name.front()) ? IsLetter(name.front()) : BeginsWithLetter(name))) {
-    return Status::BadRequest("a name begins with a letter");
+    return Status::BadRequest("a name must begin with a letter");
   }
   std::string folded = FoldName(name, rules);
   if (folded.size() > kSkeletonBytesMax) {
-    return Status::TooLarge(kSkeletonBytesMax, "the letters of this name are too many in all");
+    return Status::TooLarge(kSkeletonBytesMax, "this name is too long after normalization");
   }
   // Those of other scripts are folded when the configuration is read: ICU takes its time.
   const bool reserved =

@@ -64,7 +64,7 @@ class Icu {
     allow(checker_, allowed, &error);
     close(allowed);
     cases_ = open_cases("", U_FOLD_CASE_DEFAULT, &error);
-    if (U_FAILURE(error)) why_not_ = fmt::format("ICU does not start: error {}", +error);
+    if (U_FAILURE(error)) why_not_ = fmt::format("ICU cannot be initialized: error {}", +error);
   }
 
   void* Find(const char* function) {
@@ -119,10 +119,11 @@ Status CheckUnicodeName(std::string_view name) {
   const int32_t failed = Icu::Get().Check(name, &error);
   CHECK(U_SUCCESS(error), "ICU reads all UTF-8", +error);
   if ((failed & USPOOF_CHAR_LIMIT) != 0) {
-    return Status::BadRequest("a name has letters and digits that people write today");
+    return Status::BadRequest(
+        "a name may contain only letters and digits of scripts in modern use");
   }
   if (failed != 0) {
-    return Status::BadRequest("a name does not mix scripts, and hides nothing");
+    return Status::BadRequest("a name must not mix scripts or contain hidden characters");
   }
   return {};
 }

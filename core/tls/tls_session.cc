@@ -141,7 +141,7 @@ int TlsSession::OnCertificate(int is_verified, X509_STORE_CTX* check) {
 
 std::string TlsSession::WhyNotExpected(const PeerIdentity& identity) const {
   if (!material_->cluster.empty() && identity.cluster != material_->cluster) {
-    return fmt::format("it is of cluster {}, not of {}", identity.cluster, material_->cluster);
+    return fmt::format("it belongs to cluster {}, not to {}", identity.cluster, material_->cluster);
   }
   if (!expected_) return "";
   if (!HasKind(identity, expected_->kind, material_->identity)) {
@@ -150,7 +150,7 @@ std::string TlsSession::WhyNotExpected(const PeerIdentity& identity) const {
   if (expected_->region && identity.region != *expected_->region &&
       !(expected_->kind == ExpectedPeer::Kind::kGateway &&
         IsLaterIncarnation(identity.region, *expected_->region))) {
-    return fmt::format("it is of region \"{}\", not of \"{}\"", identity.region,
+    return fmt::format("it belongs to region \"{}\", not to \"{}\"", identity.region,
                        *expected_->region);
   }
   return "";

@@ -181,7 +181,7 @@ def wrong_servers(cluster):
     def swapped(other):
         return other.address.join(part.replace(other.address, own) for part in text.split(own))
 
-    check_says('it is of region "hk"', swapped(probes.port("hk-node", "gateway")))
+    check_says('it belongs to region "hk"', swapped(probes.port("hk-node", "gateway")))
     check_says("a replica does not belong", swapped(probes.port("sh-replica-1", "replica")))
     outside = OutsideCa(pathlib.Path(cluster.root, "unrelated"))
     shutil.copy(outside.root, outside.directory / "ca.crt")

@@ -102,7 +102,8 @@ class Applier {
     const std::string_view key = View(put.getKey());
     const std::string_view value = View(put.getValue());
     const std::optional<Table> table = ReplicatedTableOf(key, stream_.shard());
-    if (!table.has_value()) return Status::Corrupt("entry with a key that is none of its shard");
+    if (!table.has_value())
+      return Status::Corrupt("entry with a key that does not belong to its shard");
     if (*table == Table::kInbox) {
       if (put.getDeleted()) return Status::Corrupt("entry that deletes an inbox item");
       if (IsLate(key, value)) {
@@ -369,7 +370,8 @@ class Applier {
   }
 
   Status ApplyTarget(wire::Target::Reader target, wire::Intent::Reader intent, uint32_t index) {
-    if (target.getShard() >= context_.shards) return Status::Corrupt("intent for no shard");
+    if (target.getShard() >= context_.shards)
+      return Status::Corrupt("intent for a shard that does not exist");
     const Incarnation role(target.getIncarnation());
     const ShardId shard(target.getShard());
     const auto [cursor, first] = cursors_.try_emplace({role, shard, stream_});
@@ -394,7 +396,7 @@ class Applier {
   Status ApplyTakeover(wire::Takeover::Reader in) {
     ASSIGN_OR_RETURN(Takeover takeover, ReadTakeover(in));
     if (takeover.heir != stream_.incarnation()) {
-      return Status::Corrupt("entry of a takeover by another region");
+      return Status::Corrupt("entry of a failover to another region");
     }
     if (takeover.heir == context_.self) {
       batch_->Put(ActsByKey(stream_.shard()), EncodeNumber(takeover.number));

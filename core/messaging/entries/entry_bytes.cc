@@ -19,7 +19,7 @@ uint64_t EntryBytes(std::string_view payload) {
 Result<std::optional<std::string>> UnpackEntry(std::string_view payload) {
   if (!LooksCompressed(payload)) return std::optional<std::string>();
   const uint64_t size = EntryBytes(payload);
-  if (size == 0) return Status::Corrupt("a packed entry that does not say its size");
+  if (size == 0) return Status::Corrupt("a packed entry that does not declare its size");
   Result<std::string> entry = Decompress(payload, size);
   if (!entry.ok()) return Status::Corrupt(entry.status().message());
   return std::optional(std::move(entry).value());

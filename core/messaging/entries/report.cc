@@ -49,7 +49,8 @@ Result<std::optional<Report>> ReadReport(wire::Report::Reader reader, Incarnatio
     const AwayRegion one{Incarnation(from.getRegion()), StreamId::FromValue(from.getStream()),
                          Seq(from.getSince()), Seq(from.getKept())};
     if (one.stream.incarnation() != of) {
-      return Status::Corrupt("report that gives up on a region for another one's stream");
+      return Status::Corrupt(
+          "report that marks a region as past the retention limit for another region's stream");
     }
     report.away.push_back(one);
   }

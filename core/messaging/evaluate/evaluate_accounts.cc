@@ -16,7 +16,7 @@ CommandResult Evaluator::Impl::operator()(const NewUin&) {
 
 CommandResult Evaluator::Impl::operator()(const ClaimName& command) {
   if (Status bad = CheckName(command.name); !bad.ok()) return Refused(std::move(bad));
-  if (command.uin == Uin()) return Refused(Status::BadRequest("a name is claimed for a uin"));
+  if (command.uin == Uin()) return Refused(Status::BadRequest("a claim of a name needs a uin"));
   if (ShardOfName(command.name, options.shards) != shard()) {
     return Refused(Status::BadRequest("this name is kept by another shard"));
   }
@@ -42,12 +42,12 @@ CommandResult Evaluator::Impl::Create(AccountInfo account) {
   if (Status bad = CheckName(account.name); !bad.ok()) return Refused(std::move(bad));
   const HomeOf birth = view.takeovers().HomeNow({BirthIncarnation(uin), {}, false});
   if (birth.home != options.self || !IsMine(uin)) {
-    return Refused(
-        Status::BadRequest(fmt::format("account {} is created in incarnation {}, in its own shard",
-                                       uin.value(), BirthIncarnation(uin).value())));
+    return Refused(Status::BadRequest(
+        fmt::format("account {} must be created in incarnation {}, in its own shard", uin.value(),
+                    BirthIncarnation(uin).value())));
   }
   if (IsHandlePartition(uin) || account.kind == AccountKind::kPartition) {
-    return Refused(Status::BadRequest("a partition of names is nobody's account"));
+    return Refused(Status::BadRequest("a handle partition is not an account"));
   }
   const std::string key = AccountKey(shard(), uin);
   CommandResult result;
@@ -60,8 +60,9 @@ CommandResult Evaluator::Impl::Create(AccountInfo account) {
           uin, fmt::format("group {} exists already, with another owner", uin.value())));
     }
     return Refused(Status::Taken(
-        uin, fmt::format("uin {} is an account of another name or kind already; take a fresh uin",
-                         uin.value())));
+        uin,
+        fmt::format("uin {} already belongs to an account of another name or kind; use a fresh uin",
+                    uin.value())));
   }
   if (account.created_at_ms == 0) account.created_at_ms = now_ms();
   account.epoch = birth.epoch;
@@ -103,7 +104,7 @@ CommandResult Evaluator::Impl::operator()(const SetProfile& command) {
   }
   if (wanted.size() > kProfileFieldsMax || bytes > kProfileBytesMax) {
     return Refused(Status::TooLarge(kProfileBytesMax,
-                                    fmt::format("a profile has at most {} fields and {} bytes",
+                                    fmt::format("a profile may have at most {} fields and {} bytes",
                                                 kProfileFieldsMax, kProfileBytesMax)));
   }
   CommandResult result;
@@ -116,8 +117,9 @@ CommandResult Evaluator::Impl::operator()(const SetProfile& command) {
 
 Status CheckLabel(std::string_view label, std::string_view what) {
   if (label.size() <= kLabelBytesMax) return {};
-  return Status::TooLarge(kLabelBytesMax, fmt::format("{} has at most {} bytes, this one has {}",
-                                                      what, kLabelBytesMax, label.size()));
+  return Status::TooLarge(kLabelBytesMax,
+                          fmt::format("{} may have at most {} bytes, but this one has {}", what,
+                                      kLabelBytesMax, label.size()));
 }
 
 // Ok when `uin` is an account of `kind` that this shard of this region masters.
@@ -127,7 +129,7 @@ Status Evaluator::Impl::CheckServed(Uin uin, AccountKind kind, std::string_view 
   }
   const Residence residence = view.ResidenceOf(uin);
   if (residence.at.home == Incarnation()) {
-    return Status::BadRequest(fmt::format("{} is no uin", uin.value()));
+    return Status::BadRequest(fmt::format("{} is not a valid uin", uin.value()));
   }
   // As long as the Transfer is only drafted, and the store says otherwise.
   if (HOMEPORT_PLANTED("queue-not-finished") && residence.at.known &&
@@ -138,8 +140,8 @@ Status Evaluator::Impl::CheckServed(Uin uin, AccountKind kind, std::string_view 
   }
   if (residence.at.home != options.self) {
     return Status::Moved(residence.at.home, residence.at.epoch,
-                         fmt::format("{} {} is homed in incarnation {}; ask there", what,
-                                     uin.value(), residence.at.home.value()));
+                         fmt::format("{} {} is homed in incarnation {}; send the request there",
+                                     what, uin.value(), residence.at.home.value()));
   }
   if (!residence.at.adopted) {
     return Status::Unavailable(fmt::format("{} {} is moving here; try again", what, uin.value()));
@@ -148,7 +150,7 @@ Status Evaluator::Impl::CheckServed(Uin uin, AccountKind kind, std::string_view 
     return Status::BadRequest(fmt::format("there is no {} {}; create it first", what, uin.value()));
   }
   if (residence.kind != kind) {
-    return Status::BadRequest(fmt::format("account {} is no {}", uin.value(), what));
+    return Status::BadRequest(fmt::format("account {} is not a {}", uin.value(), what));
   }
   if (residence.inherited) RecordHome(uin, residence.at.epoch);
   return {};

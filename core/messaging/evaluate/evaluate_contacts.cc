@@ -46,7 +46,7 @@ Status Evaluator::Impl::CheckContact(Uin user, Uin peer) {
   RETURN_IF_ERROR(CheckServed(user, AccountKind::kUser, "user"));
   const Residence other = view.ResidenceOf(peer);
   if (peer == user || other.at.home == Incarnation() || other.kind != AccountKind::kUser) {
-    return Status::BadRequest(fmt::format("{} is no other user", peer.value()));
+    return Status::BadRequest(fmt::format("{} is not another user", peer.value()));
   }
   return {};
 }
@@ -63,8 +63,8 @@ CommandResult Evaluator::Impl::ChangeContact(
   CommandResult result;
   if (!change(&contact, view.ResidenceOf(user).at.epoch)) return result;
   if (!TakesPlace(before) && view.CountersOf(user).contact_rows >= kContactsMax) {
-    return Refused(Status::TooLarge(kContactsMax,
-                                    fmt::format("a user has at most {} contacts", kContactsMax)));
+    return Refused(Status::TooLarge(
+        kContactsMax, fmt::format("a user may have at most {} contacts", kContactsMax)));
   }
   result.changed = true;
   if (contact.mine != before.mine) {

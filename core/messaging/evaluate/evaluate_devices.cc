@@ -23,7 +23,7 @@ CommandResult Evaluator::Impl::operator()(const RegisterDevice& command) {
     return Refused(std::move(bad));
   }
   if (command.install == 0) {
-    return Refused(Status::BadRequest("a device has an install number, a random one, not 0"));
+    return Refused(Status::BadRequest("a device needs a random install number other than 0"));
   }
   const MastershipEpoch epoch = view.ResidenceOf(command.user).at.epoch;
   Counters& counters = view.CountersOf(command.user);
@@ -47,10 +47,10 @@ CommandResult Evaluator::Impl::operator()(const RegisterDevice& command) {
   }
   if (counters.devices.size() >= kDevicesMax && !ForgetGoneDevice(command.user, &counters)) {
     return Refused(Status::TooLarge(
-        kDevicesMax, fmt::format("a user has at most {} devices; remove one", kDevicesMax)));
+        kDevicesMax, fmt::format("a user may have at most {} devices; remove one", kDevicesMax)));
   }
   if (counters.last_device.value() == UINT16_MAX) {
-    return Refused(Status::TooLarge(UINT16_MAX, "no user ever had so many devices"));
+    return Refused(Status::TooLarge(UINT16_MAX, "the user has used up all device numbers"));
   }
   result.device = ++Count(command.user).last_device;
   // It has what was trimmed as little as anybody; from here on it holds what comes.

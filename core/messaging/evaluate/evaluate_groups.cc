@@ -19,7 +19,7 @@ constexpr uint64_t kFanoutParkedBytesMax = 1 << 20;
 Status Evaluator::Impl::CheckMember(Uin user) {
   const Residence residence = view.ResidenceOf(user);
   if (residence.at.home != Incarnation() && residence.kind == AccountKind::kUser) return {};
-  return Status::BadRequest(fmt::format("{} is no user", user.value()));
+  return Status::BadRequest(fmt::format("{} is not a user", user.value()));
 }
 
 // Makes `user` a member; kTooLarge when the group is full. REQUIRES: CheckMember.
@@ -43,7 +43,7 @@ Status Evaluator::Impl::AddTo(Uin group, Uin user, bool* changed) {
 Status Evaluator::Impl::CheckMayLeave(Uin group, Uin user) {
   if (view.ResidenceOf(group).owner != user || view.MembersOf(group).size() <= 1) return {};
   return Status::Refused(
-      "the owner does not leave; transfer the group first, or remove the other members");
+      "the owner cannot leave; transfer the group first, or remove the other members");
 }
 
 void Evaluator::Impl::RemoveFrom(Uin group, Uin user) {
@@ -60,7 +60,7 @@ CommandResult Evaluator::Impl::operator()(const JoinGroup& command) {
   CommandResult result;
   if (view.MembersOf(command.group).Contains(command.user)) return result;
   if (FindGroup(command.group).closed) {
-    return Refused(Status::Refused("the group is closed: its owner adds members"));
+    return Refused(Status::Refused("the group is closed, so only its owner can add members"));
   }
   if (const Uin owner = view.ResidenceOf(command.group).owner;
       owner != Uin() && Blocks(owner, command.user)) {
@@ -182,7 +182,7 @@ CommandResult Evaluator::Impl::operator()(const TransferGroup& command) {
     return Refused(std::move(bad));
   }
   if (!view.MembersOf(command.group).Contains(command.to)) {
-    return Refused(Status::Refused(fmt::format("user {} is no member", command.to.value())));
+    return Refused(Status::Refused(fmt::format("user {} is not a member", command.to.value())));
   }
   if (Blocks(command.to, command.by)) {
     return Refused(

@@ -42,18 +42,18 @@ HandleNews EndOfClaim(HandleNews free, Claim claim, const std::optional<Released
 }  // namespace
 
 CommandResult Evaluator::Impl::operator()(const AllocateIds& command) {
-  if (command.count == 0) return Refused(Status::BadRequest("a block has at least one id"));
+  if (command.count == 0) return Refused(Status::BadRequest("a block needs at least one id"));
   if (command.count > kIdsMax) {
     return Refused(Status::TooLarge(
-        kIdsMax, fmt::format("a block has at most {} ids, not {}", kIdsMax, command.count)));
+        kIdsMax, fmt::format("a block may have at most {} ids, not {}", kIdsMax, command.count)));
   }
   uint64_t& through = view.ids_through();
   if ((through + command.count) * options.shards + shard().value() >= kBlockCountersEnd) {
-    return Refused(Status::Refused("this shard of this incarnation gives out no blocks any more"));
+    return Refused(Status::Refused("this shard of this incarnation no longer allocates blocks"));
   }
   if (through + command.count > ids.last) {
     return Refused(Status::Unavailable(
-        "this region has no more ids reserved for blocks yet: try again in a moment"));
+        "this region has not reserved more ids for blocks yet; try again in a moment"));
   }
   CommandResult result;
   result.uin = Uin(MakeId(options.self, (through + 1) * options.shards + shard().value()));
@@ -132,7 +132,7 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
   if (!folded.ok()) return Refused(folded.status());
   const Uin partition = PartitionOfHandle(FoldName(*folded, names.rules), names);
   if (partition != command.partition) {
-    return Refused(Status::BadRequest("this name is of another partition"));
+    return Refused(Status::BadRequest("this name belongs to another partition"));
   }
   if (Status bad = CheckPartition(partition); !bad.ok()) return Refused(std::move(bad));
   // The owner may not be born yet, so as to be born with this name. Should it never be, the home
@@ -140,7 +140,7 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
   const Residence owner = view.ResidenceOf(command.owner);
   if (IsHandlePartition(command.owner) || owner.at.home == Incarnation()) {
     return Refused(
-        Status::BadRequest(fmt::format("{} is no user and no group", command.owner.value())));
+        Status::BadRequest(fmt::format("{} is neither a user nor a group", command.owner.value())));
   }
   const std::optional<Handle> before = FindHandle(partition, *folded);
   CommandResult result;
@@ -158,9 +158,9 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
     }
     if (before->state == HandleState::kOwned && !IsSure(*before)) {
       AskOwner(partition, *folded, *before);
-      return Refused(Status::Unavailable(
-          fmt::format("{} had this name, and is asked whether it still does; try again",
-                      before->owner.value())));
+      return Refused(Status::Unavailable(fmt::format(
+          "{} had this name, and its home is being asked whether it still does; try again",
+          before->owner.value())));
     }
     if (before->state == HandleState::kOwned) {
       return Refused(Status::Taken(before->owner,
@@ -175,7 +175,7 @@ CommandResult Evaluator::Impl::operator()(const ReserveHandle& command) {
     if (before->state == HandleState::kHeld && is_held_back) {
       return Refused(Status::Taken(
           may,
-          fmt::format("this name was released and is held back for {} for {} more s", may.value(),
+          fmt::format("this name was released and is reserved for {} for another {} s", may.value(),
                       std::max<int64_t>(0, before->until_ms - now_ms()) / 1000 + 1)));
     }
   }
@@ -439,7 +439,8 @@ CommandResult Evaluator::Impl::operator()(const TakeHandle& command) {
   if (was_lost) owned.handles.erase(before);
   if (owned.handles.size() >= kHandlesMax) {
     return Refused(Status::TooLarge(
-        kHandlesMax, fmt::format("nobody has more than {} names; release one", kHandlesMax)));
+        kHandlesMax,
+        fmt::format("an account may have at most {} names; release one", kHandlesMax)));
   }
   if (was_lost) NextAccountVersion(command.user);  // its devices list it as lost
   owned.handles.push_back({*folded, command.name, claim, now_ms(), {}, takeover, at});

@@ -19,21 +19,21 @@ Status KeyWasUsed(const SendMessage& command, std::string_view difference) {
 // Refuses what is known here to be impossible; what is not known is decided where `to` lives.
 Status Evaluator::Impl::CheckReceiver(const SendMessage& command, const Residence& to) {
   if (to.at.home == Incarnation()) {
-    return Status::BadRequest(fmt::format("{} is no uin", command.to.value()));
+    return Status::BadRequest(fmt::format("{} is not a valid uin", command.to.value()));
   }
   if (to.at.known && (to.kind == AccountKind::kGroup) != command.to_group) {
     return Status::BadRequest(
         fmt::format("account {} is a {}", command.to.value(), command.to_group ? "user" : "group"));
   }
   if (IsHandlePartition(command.to)) {
-    return Status::BadRequest(fmt::format("{} is no user and no group", command.to.value()));
+    return Status::BadRequest(fmt::format("{} is neither a user nor a group", command.to.value()));
   }
   if (command.to_group) {
     const bool may =
         to.owner == Uin() ||
         view.FindLive(MemberKey(ShardOf(command.to, options.shards), command.to, command.from))
             .has_value();
-    return may ? Status() : Status::Refused("only members post to this group");
+    return may ? Status() : Status::Refused("only members can post to this group");
   }
   if (Blocks(command.to, command.from)) return Status::Refused("the receiver blocks the sender");
   return {};
@@ -65,7 +65,7 @@ Uin Evaluator::Impl::SentTo(Uin user, const Message& message) {
 CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
   if (command.body.size() > kBodyBytesMax) {
     return Refused(Status::TooLarge(
-        kBodyBytesMax, fmt::format("a message body has at most {} bytes, this one has {}",
+        kBodyBytesMax, fmt::format("a message body may have at most {} bytes, but this one has {}",
                                    kBodyBytesMax, command.body.size())));
   }
   if (Status bad = CheckServed(command.from, AccountKind::kUser, "user"); !bad.ok()) {

@@ -53,11 +53,11 @@ CommandResult Evaluator::Impl::operator()(const MoveHome& command) {
     return Refused(std::move(bad));
   }
   if (command.to == Incarnation()) {
-    return Refused(Status::BadRequest("a move goes to an incarnation, and 0 is none"));
+    return Refused(Status::BadRequest("a move needs a target incarnation other than 0"));
   }
   if (view.takeovers().IsDead(command.to)) {
     return Refused(Status::BadRequest(
-        fmt::format("incarnation {} is dead; incarnation {} goes on for it", command.to.value(),
+        fmt::format("incarnation {} is dead; its successor is incarnation {}", command.to.value(),
                     view.takeovers().HeirOf(command.to).value())));
   }
   const std::string key = AccountKey(shard(), uin);

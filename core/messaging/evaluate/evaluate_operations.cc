@@ -14,7 +14,7 @@ namespace homeport::core {
 namespace {
 
 Status NotShardZero() {
-  return Status::BadRequest("what operators order is kept by shard 0");
+  return Status::BadRequest("only shard 0 stores admin commands");
 }
 
 }  // namespace
@@ -34,11 +34,11 @@ CommandResult Evaluator::Impl::operator()(const OrderRegion& command) {
   CommandResult result;
   if (last != nullptr && last->SameOrder(state)) return result;
   if (last != nullptr && last->number >= state.number) {
-    return Refused(Status::Refused(
-        fmt::format("{} was first: {} of incarnation {} was switched {} at {}; look at `homeport "
-                    "status` before you order again",
-                    last->by, OrderName(last->order), last->region.value(), last->on ? "on" : "off",
-                    FormatTime(last->at_ms))));
+    return Refused(
+        Status::Refused(fmt::format("{} was first: {} of incarnation {} was switched {} at {}; "
+                                    "check `homeport status` before you run the command again",
+                                    last->by, OrderName(last->order), last->region.value(),
+                                    last->on ? "on" : "off", FormatTime(last->at_ms))));
   }
   state.writer = options.self;
   // The number rises with every order that is taken, so it is the version, too.

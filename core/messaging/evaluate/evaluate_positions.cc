@@ -65,7 +65,7 @@ Result<Mark> Evaluator::Impl::MarkAt(Uin user, Uin with, const Stamp& at) const 
   const bool of_group = !item->message.has_value();
   const bool is_own = item->to != Uin();
   if ((of_group ? item->group : is_own ? item->to : item->message->sender) != with) {
-    return Status::BadRequest("what lies there in the inbox is of another conversation");
+    return Status::BadRequest("the inbox item at that position belongs to another conversation");
   }
   mark.group_seq = item->group_seq;
   if (is_own) {
@@ -96,10 +96,10 @@ CommandResult Evaluator::Impl::operator()(const MarkRead& command) {
   const Stamp last{view.ResidenceOf(user).at.epoch, Version(view.InboxVersionOf(user))};
   if (through.version == Version() || through > last) {
     return Refused(
-        Status::BadRequest(fmt::format("the inbox of user {} has no such place", user.value())));
+        Status::BadRequest(fmt::format("the inbox of user {} has no such position", user.value())));
   }
   if (view.ResidenceOf(with).at.home == Incarnation()) {
-    return Refused(Status::BadRequest(fmt::format("{} is no uin", with.value())));
+    return Refused(Status::BadRequest(fmt::format("{} is not a valid uin", with.value())));
   }
   const std::optional<Conversation> known = FindConversation(user, with);
   Conversation conversation = known.value_or(Conversation());
@@ -111,7 +111,7 @@ CommandResult Evaluator::Impl::operator()(const MarkRead& command) {
   if (!PutConversation(user, with, conversation, !known.has_value())) {
     return Refused(Status::TooLarge(
         kConversationsMax,
-        fmt::format("a user has positions in at most {} conversations", kConversationsMax)));
+        fmt::format("a user may have positions in at most {} conversations", kConversationsMax)));
   }
   if (mark->message != MessageId()) SendReceipt(with, {user, conversation.read, {}});
   result.changed = true;

@@ -40,8 +40,9 @@ CommandResult Evaluator::Impl::operator()(const RecallMessage& command) {
   result.message = sent->message;
   if (sent->recalled) return result;
   if (sent->at_ms < CutoffMs(options.messaging.recall_within)) {
-    return Refused(Status::Refused(fmt::format("a message is recalled within {} s of its sending",
-                                               options.messaging.recall_within.count() / 1000)));
+    return Refused(
+        Status::Refused(fmt::format("a message can be recalled only within {} s of being sent",
+                                    options.messaging.recall_within.count() / 1000)));
   }
   TakeBack(command.user, command.client_message, *sent, view.ResidenceOf(command.user).at.epoch);
   result.changed = true;

@@ -11,9 +11,9 @@ namespace homeport::core {
 
 CommandResult Evaluator::Impl::operator()(const PutRecord& command) {
   if (command.value.size() > kRecordBytesMax) {
-    return Refused(Status::TooLarge(kRecordBytesMax,
-                                    fmt::format("a record has at most {} bytes, this one has {}",
-                                                kRecordBytesMax, command.value.size())));
+    return Refused(Status::TooLarge(
+        kRecordBytesMax, fmt::format("a record may have at most {} bytes, but this one has {}",
+                                     kRecordBytesMax, command.value.size())));
   }
   return ChangeRecord(command.user, command.table, command.key, command.value, command.expects);
 }
@@ -27,19 +27,20 @@ Status Evaluator::Impl::CountRecord(Uin user, bool is_new, uint64_t bytes, Recor
   if (bytes > kRecordTableBytesMax) {
     return Status::TooLarge(
         kRecordTableBytesMax,
-        fmt::format("a user's records in a table have at most {} bytes", kRecordTableBytesMax));
+        fmt::format("a user's records in a table may have at most {} bytes", kRecordTableBytesMax));
   }
   if (is_new && table->records >= kRecordsMax) {
     return Status::TooLarge(
-        kRecordsMax, fmt::format("a user has at most {} keys in a table, those of deleted records "
-                                 "included",
-                                 kRecordsMax));
+        kRecordsMax,
+        fmt::format(
+            "a user may have at most {} keys in a table, including those of deleted records",
+            kRecordsMax));
   }
   if (table->last == 0) {
     if (view.CountersOf(user).record_tables >= kRecordTablesMax) {
-      return Status::TooLarge(kRecordTablesMax, fmt::format("a user has records in at most {} "
-                                                            "tables",
-                                                            kRecordTablesMax));
+      return Status::TooLarge(
+          kRecordTablesMax,
+          fmt::format("a user may have records in at most {} tables", kRecordTablesMax));
     }
     ++Count(user).record_tables;
   }

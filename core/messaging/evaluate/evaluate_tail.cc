@@ -325,7 +325,7 @@ Status Evaluator::Impl::TakeRow(Uin owner, const TailRow& row) {
     default:
       break;
   }
-  return Status::Refused("what the dead region had of this cannot be put back");
+  return Status::Refused("the failed region's value of this row cannot be restored");
 }
 
 Status Evaluator::Impl::TakeMember(Uin group, Uin user, bool joins) {
@@ -398,7 +398,7 @@ Status Evaluator::Impl::TakeAccount(const TailRow& row) {
   }
   const bool is_handed_on = ours->owner != theirs->owner && theirs->owner != Uin();
   if (is_handed_on && !view.MembersOf(ours->uin).Contains(theirs->owner)) {
-    return Status::Refused("its owner of then is no member any more");
+    return Status::Refused("the group's former owner is no longer a member");
   }
   const AccountInfo before = *ours;
   ours->fields = theirs->fields;
@@ -576,7 +576,8 @@ CommandResult Evaluator::Impl::operator()(const ResolveConflict& command) {
   if (!row.has_value() || row->deleted) return result;
   const auto conflict = DecodeConflict(row->value);
   if (!conflict.has_value() || conflict->stamp != command.stamp) {
-    return Refused(Status::Refused("the old value is another one by now: look at it again"));
+    return Refused(
+        Status::Refused("the conflict's old value has changed; read the conflict again"));
   }
   if (command.keep_old) {
     Status taken =

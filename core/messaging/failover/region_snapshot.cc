@@ -25,7 +25,7 @@ size_t SizeAt(std::string_view bytes, size_t offset) {
 
 // Of the batch that it is read into nothing is written unless all of it is sound.
 Status ReadRows(std::string_view rows, SnapshotTables tables, WriteBatch* batch) {
-  const Status damaged = Status::Corrupt("a page of a snapshot that is none");
+  const Status damaged = Status::Corrupt("malformed snapshot page");
   std::string_view last;
   while (!rows.empty()) {
     if (rows.size() < 2 * kSizeBytes) return damaged;

@@ -74,7 +74,8 @@ class EntryReader {
 
   Status TakeRow(TailRow row) {
     const std::optional<Table> table = ReplicatedTableOf(row.key, stream_.shard());
-    if (!table.has_value()) return Status::Corrupt("entry with a key that is none of its shard");
+    if (!table.has_value())
+      return Status::Corrupt("entry with a key that does not belong to its shard");
     if (BelongsToNobody(*table)) out_.rows.push_back(row);
     if (*table == Table::kKept && !row.deleted) TakeKept(row);
     if (!SaysWhatWasAsked(row, stream_.shard())) return {};

@@ -31,7 +31,7 @@ Result<TakeoverAttempt> Read(wire::TakeoverAttempt::Reader in) {
   const auto dead = in.getDead();
   const auto cuts = in.getCuts();
   if (dead.size() > kRegionsMax || cuts.size() > kRegionsMax * kShardsMax) {
-    return Status::Corrupt("attempt to take over more regions than there can be");
+    return Status::Corrupt("failover attempt with more regions than a cluster can have");
   }
   TakeoverAttempt attempt{in.getId(), {}, Incarnation(in.getHeir()), in.getFilling(), {}};
   for (const uint16_t one : dead) attempt.dead.emplace_back(one);
@@ -42,7 +42,7 @@ Result<TakeoverAttempt> Read(wire::TakeoverAttempt::Reader in) {
       std::is_sorted(attempt.dead.begin(), attempt.dead.end()) &&
       std::is_sorted(attempt.cuts.begin(), attempt.cuts.end(),
                      [](const Cut& a, const Cut& b) { return a.stream < b.stream; });
-  if (!ascend) return Status::Corrupt("attempt of a takeover with its parts out of order");
+  if (!ascend) return Status::Corrupt("failover attempt with its parts out of order");
   return attempt;
 }
 

@@ -23,7 +23,7 @@ constexpr std::string_view kOrderNames[] = {"", "drain", "block"};
 constexpr std::string_view kJournalStateNames[] = {"running", "done", "stopped", "failed"};
 
 Status TooLong(std::string_view what, size_t most) {
-  return Status::TooLarge(most, fmt::format("{} has at most {} bytes", what, most));
+  return Status::TooLarge(most, fmt::format("{} may have at most {} bytes", what, most));
 }
 
 // What only the other one has counted.
@@ -44,9 +44,9 @@ std::string_view OrderName(RegionOrder order) {
 }
 
 Status CheckRegionState(const RegionState& state) {
-  if (state.by.size() > kLabelBytesMax) return TooLong("the name of who orders", kLabelBytesMax);
+  if (state.by.size() > kLabelBytesMax) return TooLong("the operator's name", kLabelBytesMax);
   if (state.number == 0 || state.number == UINT64_MAX) {
-    return Status::BadRequest("orders are numbered from 1 on");
+    return Status::BadRequest("admin commands are numbered from 1");
   }
   if (state.to.size() > kRegionsMax) {
     return Status::TooLarge(kRegionsMax, "more new homes than a cluster has regions");
@@ -81,7 +81,7 @@ std::string EncodeRegionState(const RegionState& state) {
 std::optional<RegionState> DecodeRegionState(std::string_view bytes) {
   return DecodeValue<wire::RegionState, RegionState>(bytes, [](auto in, auto* out) -> Status {
     const uint8_t order = in.getOrder();
-    if (order < 1 || order > 2) return Status::BadRequest("no such order of a region");
+    if (order < 1 || order > 2) return Status::BadRequest("unknown kind of admin command");
     out->region = Incarnation(in.getRegion());
     out->order = static_cast<RegionOrder>(order);
     out->on = in.getOn();
@@ -133,20 +133,20 @@ std::string_view JournalStateName(JournalState state) {
 }
 
 Status CheckJournal(const JournalRecord& record) {
-  if (record.id == 0) return Status::BadRequest("a record of the journal has an id");
+  if (record.id == 0) return Status::BadRequest("a journal record needs an id");
   if (record.kind.empty() || record.kind.size() > kWordMax) {
-    return TooLong("the kind of a record of the journal", kWordMax);
+    return TooLong("the kind of a journal record", kWordMax);
   }
   if (record.what.size() > kJournalWhatMax) {
-    return TooLong("what a record of the journal says", kJournalWhatMax);
+    return TooLong("the text of a journal record", kJournalWhatMax);
   }
   if (record.by.size() > kLabelBytesMax || record.program.size() > kLabelBytesMax) {
-    return TooLong("the name of who asks", kLabelBytesMax);
+    return TooLong("the operator's name", kLabelBytesMax);
   }
   if (record.counts.size() > kJournalCountsMax || record.lines.size() > kJournalLinesMax) {
-    return Status::TooLarge(
-        kJournalLinesMax, fmt::format("a record of the journal has at most {} counts and {} lines",
-                                      kJournalCountsMax, kJournalLinesMax));
+    return Status::TooLarge(kJournalLinesMax,
+                            fmt::format("a journal record may have at most {} counts and {} lines",
+                                        kJournalCountsMax, kJournalLinesMax));
   }
   for (const JournalCount& count : record.counts) {
     if (count.name.size() > kWordMax) return TooLong("the name of a count", kWordMax);
@@ -184,7 +184,7 @@ std::string EncodeJournal(const JournalRecord& record) {
 std::optional<JournalRecord> DecodeJournal(std::string_view bytes) {
   return DecodeValue<wire::JournalRecord, JournalRecord>(bytes, [](auto in, auto* out) -> Status {
     if (in.getState() > static_cast<uint8_t>(JournalState::kFailed)) {
-      return Status::BadRequest("no such state of a record of the journal");
+      return Status::BadRequest("unknown state of a journal record");
     }
     out->id = in.getId();
     out->number = in.getNumber();

@@ -25,7 +25,7 @@ Result<Takeover> ReadTakeover(wire::Takeover::Reader reader) {
   const auto dead = reader.getDead();
   const auto cuts = reader.getCuts();
   if (dead.size() > kRegionsMax || cuts.size() > kRegionsMax * kShardsMax) {
-    return Status::Corrupt("takeover of more regions than there can be");
+    return Status::Corrupt("failover with more regions than a cluster can have");
   }
   Takeover takeover;
   takeover.number = reader.getNumber();
@@ -38,7 +38,7 @@ Result<Takeover> ReadTakeover(wire::Takeover::Reader reader) {
       std::is_sorted(takeover.dead.begin(), takeover.dead.end()) &&
       std::is_sorted(takeover.cuts.begin(), takeover.cuts.end(),
                      [](const Cut& a, const Cut& b) { return a.stream < b.stream; });
-  if (!ascend) return Status::Corrupt("takeover with its parts out of order");
+  if (!ascend) return Status::Corrupt("failover with its parts out of order");
   return takeover;
 }
 

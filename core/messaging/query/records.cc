@@ -31,8 +31,8 @@ std::string FormatToken(const SnapshotKey& key, Uin user, std::string_view table
 
 Result<Stamp> ParseToken(const SnapshotKey& key, Uin user, std::string_view table,
                          std::string_view token) {
-  const Status malformed =
-      Status::BadRequest("this is no token of this user and table; begin again without one");
+  const Status malformed = Status::BadRequest(
+      "this is not a sync token of this user and table; start again without one");
   if (token.size() > kSnapshotTextMax) return malformed;
   const std::optional<std::string> bytes = FromBase64Url(token);
   if (!bytes.has_value() || bytes->size() != 24) return malformed;
@@ -86,14 +86,14 @@ Status CheckRecordTable(std::string_view table) {
     return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_';
   });
   if (known && !table.empty() && table.size() <= kRecordTableNameMax) return {};
-  return Status::BadRequest(
-      fmt::format("the name of a table has 1 to {} of a-z, 0-9 and _", kRecordTableNameMax));
+  return Status::BadRequest(fmt::format(
+      "a table name must have 1 to {} characters of a-z, 0-9 and _", kRecordTableNameMax));
 }
 
 Status CheckRecordKey(std::string_view key) {
   if (!key.empty() && key.size() <= kRecordKeyBytesMax) return {};
   return Status::BadRequest(
-      fmt::format("the key of a record has 1 to {} bytes", kRecordKeyBytesMax));
+      fmt::format("a record's key must have 1 to {} bytes", kRecordKeyBytesMax));
 }
 
 Result<RecordRead> ReadRecord(const StoreView& store, uint16_t shards, Uin user,

@@ -199,7 +199,7 @@ class Pager {
   Status EndMessages(const Stamp& last) {
     if (next_.messages > last && !HasMovedSince(next_.messages.epoch)) {
       return Status::Unavailable(
-          "this region does not have yet what the client has seen; try again");
+          "this region has not yet applied everything that the client has seen; try again");
     }
     next_.messages = std::min(next_.messages, last);
     return {};
@@ -311,11 +311,10 @@ Result<SyncPage> ReadSync(const StoreView& store, const SyncContext& context, co
     if (!head.first) page.acknowledges = {brought.messages, known->acknowledged};
   }
   if (!head.first && brought.messages < counters.floor) {
-    return Status::Resync(
-        counters.floor.version.value(),
-        fmt::format("messages after this snapshot are no longer kept; begin again without one, it "
-                    "starts after message {}",
-                    counters.floor.version.value()));
+    return Status::Resync(counters.floor.version.value(),
+                          fmt::format("the messages after this sync token are no longer kept; sync "
+                                      "again without a token, which starts after message {}",
+                                      counters.floor.version.value()));
   }
   Pager pager(store, context, limits, head, &page);
   ASSIGN_OR_RETURN(const Snapshot next, pager.Fill());

@@ -24,16 +24,16 @@ ShardId ShardOfSubject(const One& command, uint16_t shards) {
 }  // namespace
 
 Status CheckName(std::string_view name) {
-  if (name.empty()) return Status::BadRequest("a name has at least one byte");
+  if (name.empty()) return Status::BadRequest("a name must have at least one byte");
   if (name.size() > kNameBytesMax) {
-    return Status::TooLarge(
-        kNameBytesMax,
-        fmt::format("a name has at most {} bytes, this one has {}", kNameBytesMax, name.size()));
+    return Status::TooLarge(kNameBytesMax,
+                            fmt::format("a name may have at most {} bytes, but this one has {}",
+                                        kNameBytesMax, name.size()));
   }
   for (const char c : name) {
     const auto byte = static_cast<unsigned char>(c);
     if (byte < 0x20 || byte == 0x7f) {
-      return Status::BadRequest("a name has no control characters");
+      return Status::BadRequest("a name must not contain control characters");
     }
   }
   return {};

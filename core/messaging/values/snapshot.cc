@@ -171,7 +171,7 @@ Result<std::string> FormatSnapshot(const SnapshotKey& key, const Snapshot& snaps
         snapshot.user);
   for (const Stamp* stamp : {&snapshot.account, &snapshot.contacts, &snapshot.messages}) {
     if (!IsInRange(*stamp)) {
-      return Status::Corrupt("a stored stamp is beyond what any region gives out");
+      return Status::Corrupt("a stored stamp is higher than any that a region issues");
     }
   }
   std::string bytes = Content(snapshot, false);
@@ -182,7 +182,7 @@ Result<std::string> FormatSnapshot(const SnapshotKey& key, const Snapshot& snaps
 }
 
 Result<Snapshot> ParseSnapshot(const SnapshotKey& key, std::string_view token) {
-  const Status malformed = Status::BadRequest("this is no sync token; begin again without one");
+  const Status malformed = Status::BadRequest("this is not a sync token; start again without one");
   if (token.size() > kSnapshotTextMax) return malformed;
   const std::optional<std::string> bytes = FromBase64Url(token);
   if (!bytes.has_value() || bytes->size() < kHeadBytes + kSealBytes) return malformed;

@@ -20,18 +20,21 @@ Seq Takeover::CutOf(StreamId stream) const {
 
 Status Takeovers::Learn(Takeover takeover) {
   const auto refuse = [&](std::string why) {
-    return Status::BadRequest(fmt::format("takeover {}: {}", takeover.number, why));
+    return Status::BadRequest(fmt::format("failover {}: {}", takeover.number, why));
   };
-  if (all_.size() >= kTakeoversMax) return refuse("a cluster has no more than 1024");
-  if (takeover.number != count() + 1) return refuse(fmt::format("{} are known", count()));
-  if (takeover.dead.empty()) return refuse("nobody is dead");
-  if (takeover.Kills(takeover.heir)) return refuse("the heir is dead");
-  if (IsDead(takeover.heir)) return refuse("the heir died before");
+  if (all_.size() >= kTakeoversMax) return refuse("a cluster can have at most 1024 failovers");
+  if (takeover.number != count() + 1)
+    return refuse(fmt::format("it is out of sequence, because {} failovers are known", count()));
+  if (takeover.dead.empty()) return refuse("it names no failed region");
+  if (takeover.Kills(takeover.heir)) return refuse("the successor is one of the failed regions");
+  if (IsDead(takeover.heir)) return refuse("the successor was failed over earlier");
   for (const Incarnation dead : takeover.dead) {
-    if (IsDead(dead)) return refuse(fmt::format("incarnation {} died before", dead.value()));
+    if (IsDead(dead))
+      return refuse(fmt::format("incarnation {} was failed over earlier", dead.value()));
   }
   for (const Cut& cut : takeover.cuts) {
-    if (!takeover.Kills(cut.stream.incarnation())) return refuse("a cut of a live stream");
+    if (!takeover.Kills(cut.stream.incarnation()))
+      return refuse("it cuts a stream of a live region");
   }
   all_.push_back(std::move(takeover));
   return {};

@@ -178,7 +178,7 @@ TEST_F(TlsSessionTest, BothEndsRefuseAWrongCaOrClusterAndAnExpiredOrDeniedCertif
 
   const std::vector<std::pair<CertifiedKey, std::string>> cases = {
       {IssueCertificate(NewAuthority("feed", kOneDay), node, {}, kOneDay).value(), "issuer"},
-      {Issue(of_other_cluster), "it is of cluster beef"},
+      {Issue(of_other_cluster), "it belongs to cluster beef"},
       {Issue(node, kExpiredAMinuteAgo), "expired"},
       {Issue(denied_node), "deny list"},
       {lost, "deny list"}};
@@ -213,7 +213,7 @@ TEST_F(TlsSessionTest, AClientAcceptsOnlyTheExpectedRoleAndRegion) {
       {ProcessOf(Role::kGateway), ServerKind::kReplica, "a gateway does not belong"},
       {ProcessOf(Role::kNode), ServerKind::kCoordinator, "a node does not belong"},
       {ProcessOf(Role::kReplica), ServerKind::kGateway, "a replica does not belong"},
-      {ProcessOf(Role::kReplica, "hk"), ServerKind::kReplica, "it is of region \"hk\""},
+      {ProcessOf(Role::kReplica, "hk"), ServerKind::kReplica, "it belongs to region \"hk\""},
       {Admin("bob"), ServerKind::kAnyServer, "not trusted"}};
   for (const Expectation& one : cases) {
     SCOPED_TRACE(FormatIdentity(one.server));
@@ -233,7 +233,7 @@ TEST_F(TlsSessionTest, AKnownAddressDecidesWhichServerIsExpected) {
   TlsOptions options = OptionsOf("client", Issue(Admin()));
   options.servers["the server"].region = "hk";
   const SessionPair link(Tls::Open(options).value(), server_);
-  EXPECT_TRUE(RefusesCertificate(*link.client, "it is of region \"sh\""));
+  EXPECT_TRUE(RefusesCertificate(*link.client, "it belongs to region \"sh\""));
 }
 
 TEST_F(TlsSessionTest, AReloadShowsTheNewCertificateAndKeepsOpenSessions) {
