@@ -71,7 +71,8 @@ TEST_F(GatewayTakeoversTest, TheHeirServesThemOnceItsShardActsAsOne) {
   Learn(kHk, false);
   const Status begins = Refused(kHk, SyncRequest{alice_, "", 0, 0, 0});
   EXPECT_EQ(begins.code(), Code::kUnavailable);
-  EXPECT_NE(begins.message().find("hk begins to go on for sh"), std::string::npos) << begins;
+  EXPECT_NE(begins.message().find("hk is still completing the failover of sh"), std::string::npos)
+      << begins;
   Learn(kHk, true);
   EXPECT_TRUE(t_.Get<SyncResult>(kHk, SyncRequest{alice_, "", 0, 0, 0}).account);
 }
@@ -164,7 +165,7 @@ TEST_F(GatewayTakeoversTest, NobodyIsMovedToTheDead) {
   const auto response = DecodeResponse(out.replies.at(0).bytes);
   const Status refused = std::get<Status>(response->body);
   EXPECT_EQ(refused.code(), Code::kRefused);
-  EXPECT_NE(refused.message().find("sh is dead, and hk goes on for it"), std::string::npos);
+  EXPECT_NE(refused.message().find("sh is dead, and its successor is hk"), std::string::npos);
 }
 
 TEST_F(GatewayTakeoversTest, TheLastThatLivesIsNotBlocked) {

@@ -153,8 +153,8 @@ Status Authorizer::CheckWithoutToken(const Credentials& credentials, const Acces
   if (has_auth) return core::TokenMissing();
   return Status::Refused(requires_tls
                              ? "this needs an operator's certificate"
-                             : "an operator's order: it needs the cluster's secret, which "
-                               "stands in cluster.toml, and a gateway of the region itself");
+                             : "an admin command needs the cluster's secret from cluster.toml, and "
+                               "must be sent to a gateway of the region itself");
 }
 
 Status Authorizer::CheckToken(core::Instant now, const core::Claims& claims, const AccessRule& rule,
@@ -253,7 +253,7 @@ Status Authorizer::CheckUser(Uin user, const AccessRule& rule, bool has_all_rows
     if (!rule.is_at_home_of_account) return not_known();
     RETURN_IF_ERROR(directory_.ServedHere(rule.account));
   }
-  return Status::Refused("the token is of another user");
+  return Status::Refused("the token belongs to another user");
 }
 
 bool Authorizer::IsMember(Uin group, Uin user) const {

@@ -73,7 +73,7 @@ RequestBody ReadSend(ApiArgs& args) {
   send.from = TakeUin(args, "from");
   send.client_message = ClientMessageId(args.TakeId("client_message_id"));
   send.to_group = args.Has("group");
-  if (send.to_group && args.Has("to")) args.Fail("to whom? One of to and group is needed");
+  if (send.to_group && args.Has("to")) args.Fail("name the recipient with one of to and group");
   send.to = TakeUin(args, send.to_group ? "group" : "to");
   send.body = args.TakeBytes("text", "base64", core::kBodyBytesMax);
   return send;
@@ -369,18 +369,19 @@ std::variant<RequestBody, ApiError, NewAccount> ReadApiRequest(std::string_view 
     return std::move(*request);
   }
   if (!allow.empty()) {
-    return ApiError{405, Status::BadRequest(fmt::format("only {} is served here", allow)), allow};
+    return ApiError{405, Status::BadRequest(fmt::format("this path supports only {}", allow)),
+                    allow};
   }
-  return ApiError{404, Status::BadRequest(fmt::format("{} is no path here", Quoted(path))), ""};
+  return ApiError{404, Status::BadRequest(fmt::format("{} is not a known path", Quoted(path))), ""};
 }
 
 Result<RequestBody> ReadApiCall(std::string_view name, nlohmann::json args) {
   const auto route =
       std::find_if(kRoutes.begin(), kRoutes.end(), [&](const auto& r) { return r.name == name; });
   if (route == kRoutes.end()) {
-    return Status::BadRequest(fmt::format("{} is nothing that can be asked", Quoted(name)));
+    return Status::BadRequest(fmt::format("{} is not a known request", Quoted(name)));
   }
-  if (!args.is_object()) return Status::BadRequest(fmt::format("{} is no JSON object", name));
+  if (!args.is_object()) return Status::BadRequest(fmt::format("{} must be a JSON object", name));
   return Read(*route, ApiArgs(std::move(args)));
 }
 

@@ -77,7 +77,7 @@ Result<Object> ParseApiObject(std::string_view text) {
   const Outline outline = OutlineOf(text);
   if (outline.depth > kApiJsonDepthMax) {
     return Status::BadRequest(
-        fmt::format("JSON nested deeper than {} is not read", kApiJsonDepthMax));
+        fmt::format("JSON may be nested at most {} levels deep", kApiJsonDepthMax));
   }
   Object object;
   try {
@@ -85,7 +85,7 @@ Result<Object> ParseApiObject(std::string_view text) {
   } catch (const Object::exception& error) {
     return Status::BadRequest("the body is not JSON: " + CauseOf(error));
   }
-  if (!object.is_object()) return Status::BadRequest("the body is no JSON object");
+  if (!object.is_object()) return Status::BadRequest("the body must be a JSON object");
   // The parser takes the last; a proxy that checks who may ask might have taken the first.
   if (KeysIn(object) != outline.keys) return Status::BadRequest("a key is given twice");
   return object;
@@ -124,7 +124,7 @@ uint64_t ApiArgs::TakeId(std::string_view key, std::optional<uint64_t> fallback)
   if (value == nullptr) return fallback.value_or(0);
   const auto* text = value->get_ptr<const std::string*>();
   const auto number = text != nullptr ? ParseNumber<uint64_t>(*text) : std::nullopt;
-  if (!number) Fail(fmt::format("{} is no string of digits, as \"281474976710657\"", key));
+  if (!number) Fail(fmt::format("{} must be a string of digits, like \"281474976710657\"", key));
   return number.value_or(0);
 }
 
@@ -138,7 +138,7 @@ uint32_t ApiArgs::TakeNumber(std::string_view key, uint32_t max, uint32_t fallba
     number = value->get<uint64_t>();
   }
   if (!number || *number > max) {
-    Fail(fmt::format("{} is no number from 0 to {}", key, max));
+    Fail(fmt::format("{} must be a number from 0 to {}", key, max));
     return fallback;
   }
   return static_cast<uint32_t>(*number);
@@ -148,7 +148,7 @@ std::string ApiArgs::TakeText(std::string_view key, std::optional<std::string> f
   const Object* value = Take(key, !fallback);
   if (value == nullptr) return fallback.value_or("");
   if (const auto* text = value->get_ptr<const std::string*>()) return *text;
-  Fail(fmt::format("{} is no string", key));
+  Fail(fmt::format("{} must be a string", key));
   return {};
 }
 
@@ -168,8 +168,8 @@ std::string ApiArgs::TakeBytes(std::string_view key, std::string_view base64_key
 std::string ApiArgs::TakeBytes(std::string_view key, std::string_view base64_key, size_t max) {
   std::string bytes = TakeBytes(key, base64_key);
   if (bytes.size() > max && status_.ok()) {
-    status_ = Status::TooLarge(
-        max, fmt::format("{} has at most {} bytes, this one has {}", key, max, bytes.size()));
+    status_ = Status::TooLarge(max, fmt::format("{} may have at most {} bytes, but this one has {}",
+                                                key, max, bytes.size()));
   }
   return bytes;
 }
@@ -186,7 +186,7 @@ bool ApiArgs::TakeFlag(std::string_view key, bool fallback) {
   if (value == nullptr) return fallback;
   if (const auto* flag = value->get_ptr<const bool*>()) return *flag;
   if (*value == "true" || *value == "false") return *value == "true";  // of a query
-  Fail(fmt::format("{} is neither true nor false", key));
+  Fail(fmt::format("{} must be true or false", key));
   return fallback;
 }
 
@@ -195,12 +195,12 @@ std::vector<core::ProfileField> ApiArgs::TakeFields(std::string_view key) {
   const Object* list = Take(key, true);
   if (list == nullptr) return fields;
   if (!list->is_array()) {
-    Fail(fmt::format("{} is no list of fields", key));
+    Fail(fmt::format("{} must be a list of fields", key));
     return fields;
   }
   for (const Object& one : *list) {
     if (!one.is_object()) {
-      Fail(fmt::format("{} has what is no object with name and value", key));
+      Fail(fmt::format("each element of {} must be an object with name and value", key));
       return fields;
     }
     ApiArgs field(one);
@@ -217,12 +217,12 @@ std::vector<RecordsPlace> ApiArgs::TakeRecordsPlaces() {
   const Object* list = Take("records", false);
   if (list == nullptr) return places;
   if (!list->is_array() || list->size() > core::kRecordTablesMax) {
-    Fail(fmt::format("records is no list of up to {} tables", core::kRecordTablesMax));
+    Fail(fmt::format("records must be a list of up to {} tables", core::kRecordTablesMax));
     return places;
   }
   for (const Object& one : *list) {
     if (!one.is_object()) {
-      Fail("records has what is no object with table and snapshot");
+      Fail("each element of records must be an object with table and snapshot");
       return places;
     }
     ApiArgs place(one);
@@ -236,7 +236,7 @@ std::vector<RecordsPlace> ApiArgs::TakeRecordsPlaces() {
 
 core::Stamp ApiArgs::TakePlace(std::string_view key) {
   const std::optional<core::Stamp> place = core::ParsePlace(TakeText(key));
-  if (!place) Fail(fmt::format("{} is no place of a message, as \"0.0.17\"", key));
+  if (!place) Fail(fmt::format("{} must be a message position like \"0.0.17\"", key));
   return place.value_or(core::Stamp());
 }
 
@@ -247,7 +247,7 @@ core::DeviceNumber ApiArgs::TakeDevice() {
 core::AccountKind ApiArgs::TakeKind(std::string_view key) {
   const std::string kind = TakeText(key);
   if (kind == "group") return core::AccountKind::kGroup;
-  if (kind != "user") Fail(fmt::format("{} is neither user nor group", key));
+  if (kind != "user") Fail(fmt::format("{} must be user or group", key));
   return core::AccountKind::kUser;
 }
 

@@ -194,7 +194,7 @@ void Forwarder::GiveUp(Instant now, Incarnation region, ForwarderOutput* out) {
   for (const auto& [number_there, number] : std::exchange(link.asked, {})) {
     link.upstream.Cancel(number_there, &output);
     Finish(number,
-           Status::Unavailable("the home region has stopped answering; whether the request was "
+           Status::Unavailable("the home region has stopped responding; whether the request was "
                                "carried out is unknown"),
            out);
   }

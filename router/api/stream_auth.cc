@@ -54,7 +54,7 @@ void StreamSession::Authenticate(Instant now, const nlohmann::json& id, const nl
   if (!verified.ok()) return EndAuthentication(id, verified.status(), out);
   const core::ClaimsPtr& claims = *verified;
   if (auth_->claims != nullptr && auth_->claims->subject != claims->subject) {
-    return EndAuthentication(id, Status::Refused("the new token is of another user"), out);
+    return EndAuthentication(id, Status::Refused("the new token belongs to another user"), out);
   }
   if (auth_->reply_to) ConfirmAuthentication(out);  // A renewal has overtaken it.
   auth_->claims = claims;

@@ -31,7 +31,7 @@ core::Result<Object> TakeId(Object* request) {
   if (id.is_null() || id.is_number_integer() || (text != nullptr && text->size() <= kIdBytesMax)) {
     return id;
   }
-  return Status::BadRequest("id is neither an integer nor a string of up to 64 bytes");
+  return Status::BadRequest("id must be an integer or a string of up to 64 bytes");
 }
 
 // Escaped, a page may have six times its bytes. One answer alone must not make a slow reader: it
@@ -86,7 +86,9 @@ void StreamSession::OnText(Instant now, std::string_view text, StreamOutput* out
   }
   if (!taken.ok()) return SendError(id, taken.status(), out);
   if (object->size() != 1) {
-    return SendError(id, Status::BadRequest("one request at a time: an id, a name, its arguments"),
+    return SendError(id,
+                     Status::BadRequest("a message must hold exactly one request: an id, and the "
+                                        "request's name with its arguments"),
                      out);
   }
   const std::string name = object->begin().key();
@@ -96,11 +98,12 @@ void StreamSession::OnText(Instant now, std::string_view text, StreamOutput* out
   auto request = ReadApiCall(name, std::move(args));
   if (!request.ok()) return SendError(id, request.status(), out);
   if (pending_.size() >= options_.unanswered_max) {
-    return SendError(id,
-                     Status::Overloaded(0, fmt::format("{} requests wait on this connection: take "
-                                                       "an answer before the next",
-                                                       options_.unanswered_max)),
-                     out);
+    return SendError(
+        id,
+        Status::Overloaded(0, fmt::format("{} requests are in flight on this connection; wait for "
+                                          "a response before sending another",
+                                          options_.unanswered_max)),
+        out);
   }
   Pending pending{std::move(id), name, {}};
   if (const auto* sync = std::get_if<SyncRequest>(&*request)) pending.sync = *sync;
@@ -112,7 +115,7 @@ void StreamSession::OnText(Instant now, std::string_view text, StreamOutput* out
 
 void StreamSession::Subscribe(Instant, const Object& id, Object args, StreamOutput* out) {
   if (!args.is_object()) {
-    return SendError(id, Status::BadRequest("subscribe is no JSON object"), out);
+    return SendError(id, Status::BadRequest("subscribe must be a JSON object"), out);
   }
   ApiArgs reader(std::move(args));
   const core::Uin user(reader.TakeId("user"));
@@ -157,7 +160,8 @@ void StreamSession::OnAnswer(Instant now, uint64_t token, const ResponseBody& bo
   if (const auto* status = std::get_if<Status>(&body)) return SendError(pending.id, *status, out);
   std::optional<Json> answer = AnswerJson(*config_, body);
   if (!answer) {
-    return SendError(pending.id, Status::Unavailable("the gateway answered something else"), out);
+    return SendError(pending.id,
+                     Status::Unavailable("the gateway's response does not match the request"), out);
   }
   Json json;
   if (!pending.id.is_null()) json["id"] = pending.id;

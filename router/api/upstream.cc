@@ -22,15 +22,16 @@ uint64_t Upstream::Ask(Instant now, const RequestBody& request, UpstreamOutput* 
   const size_t others = held ? held_ : asked_.size() - held_;
   if (others >= (held ? options_.held_max : options_.requests_max)) {
     out->answered.push_back(
-        {number, Status::Overloaded(1000, "too many requests are under way here; try again")});
+        {number, Status::Overloaded(1000, "too many requests are in flight here; try again")});
     return number;
   }
   std::string bytes = EncodeRequestFor(bearer, number, request, known);
   if (bytes.size() > kRequestBytesMax) {
     out->answered.push_back(
-        {number, Status::TooLarge(kRequestBytesMax,
-                                  fmt::format("a request may have {} bytes, this one has {}",
-                                              kRequestBytesMax, bytes.size()))});
+        {number,
+         Status::TooLarge(kRequestBytesMax,
+                          fmt::format("a request may have at most {} bytes, but this one has {}",
+                                      kRequestBytesMax, bytes.size()))});
     return number;
   }
   out->sends.push_back(bytes);
@@ -97,8 +98,9 @@ void Upstream::Tick(Instant now, UpstreamOutput* out) {
     if (at->second.deadline <= now) {
       Forget(at);
       out->answered.push_back(
-          {number, Status::Unavailable("the region does not answer; whether the request was "
-                                       "carried out is unknown")});
+          {number,
+           Status::Unavailable(
+               "the region does not respond; whether the request was carried out is unknown")});
       continue;
     }
     out->sends.push_back(at->second.bytes);

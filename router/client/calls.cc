@@ -145,7 +145,9 @@ void Calls::HearWhetherMoved(Instant now, const Response& response, CallsOutput*
                        (known == homes_.end() && !options_.homes_from_ids);
   if (account.home == at->second.target || (!is_news && !is_known)) return;
   if (Find(account.home) == nullptr) return;  // the greetings will tell of it
-  FollowMoved(now, at, Status::Moved(account.home, account.epoch, "its home is elsewhere"), out);
+  FollowMoved(now, at,
+              Status::Moved(account.home, account.epoch, "the account's home is another region"),
+              out);
 }
 
 void Calls::Disconnected(Instant now, Incarnation region) {
@@ -190,7 +192,7 @@ CallId Calls::Start(Instant now, Route route, RequestBody body, Instant deadline
     out->sends.pop_back();
     Finish(calls_.find(number),
            Status::TooLarge(kRequestBytesMax,
-                            fmt::format("a request may have {} bytes, this one has {}",
+                            fmt::format("a request may have at most {} bytes, but this one has {}",
                                         kRequestBytesMax, bytes)),
            out);
   }
@@ -394,7 +396,7 @@ void Calls::GiveUp(CallMap::iterator at, CallsOutput* out) {
   if (call.last_error) return Finish(at, *call.last_error, out);
   const GatewayAddress* region = Find(call.target);
   Status status = Status::Unavailable(fmt::format(
-      "region {} ({}) did not answer within {} ms; is it running? Whether the request was carried "
+      "region {} ({}) did not respond within {} ms; is it running? Whether the request was carried "
       "out is unknown",
       region->region, region->endpoint,
       std::chrono::duration_cast<std::chrono::milliseconds>(call.deadline - call.started).count()));

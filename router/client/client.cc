@@ -63,7 +63,7 @@ Status CheckHello(const HelloAnswer& hello, const GatewayAddress& from) {
         fmt::format("the gateway at {} does not describe a cluster it belongs to", from.endpoint));
   }
   if (!from.region.empty() && from.region != hello.region) {
-    return Status::BadRequest(fmt::format("the gateway at {} is of region {}, not of {}",
+    return Status::BadRequest(fmt::format("the gateway at {} belongs to region {}, not to {}",
                                           from.endpoint, hello.region, from.region));
   }
   return {};
@@ -90,11 +90,11 @@ Status NoGateway(const ClientOptions& options, const core::Tls* tls, Duration ti
     const std::string failure = tls != nullptr ? tls->FailureAt(gateway.endpoint) : "";
     if (!failure.empty()) {
       return Status::Unavailable(
-          fmt::format("no gateway answered; TLS to {} failed: {}", gateway.endpoint, failure));
+          fmt::format("no gateway responded; TLS to {} failed: {}", gateway.endpoint, failure));
     }
   }
   return Status::Unavailable(
-      fmt::format("no gateway answered within {} ms (asked: {}); is the cluster running?",
+      fmt::format("no gateway responded within {} ms (asked: {}); is the cluster running?",
                   std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count(), asked));
 }
 
@@ -261,7 +261,7 @@ Result<ClientImpl::Connected> SayHello(const ClientOptions& options,
 
 Result<std::unique_ptr<Client>> Client::Connect(ClientOptions options) {
   if (options.gateways.empty()) {
-    return Status::BadRequest("no gateway given: say where a region's gateway listens");
+    return Status::BadRequest("no gateway was given; name the address of a region's gateway");
   }
   std::vector<GatewayAddress> gateways = options.gateways;
   const auto preferred =

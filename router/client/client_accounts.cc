@@ -243,8 +243,8 @@ void ClientImpl::OnOtherKnown(const CreationPtr& creation, const ResolvedAnswer&
     const std::string born_in = RegionName(birth);
     creation->done(Status::Taken(
         creation->other,
-        fmt::format("the name {} is bound to {} of region {} by a creation that did not finish: "
-                    "create it with home {} to finish it",
+        fmt::format("the name {} is bound to {} of region {} by a creation that did not finish; to "
+                    "finish it, create the account again with home {}",
                     Quoted(creation->wanted.name), creation->other.value(), born_in, born_in)));
   };
   Start<UinAnswer>(Fixed(birth), core::NewUin{}, creation->deadline, on_id);
@@ -259,8 +259,8 @@ void ClientImpl::FinishOther(const CreationPtr& creation) {
 Status ClientImpl::NameTaken(const Creation& creation) const {
   const Uin other = creation.other;
   return Status::Taken(
-      other, fmt::format("the name {} belongs to {} {}, born in {}", Quoted(creation.wanted.name),
-                         Noun(creation.wanted.kind), other.value(),
+      other, fmt::format("the name {} belongs to {} {}, created in {}",
+                         Quoted(creation.wanted.name), Noun(creation.wanted.kind), other.value(),
                          RegionName(core::BirthIncarnation(other))));
 }
 

@@ -182,10 +182,10 @@ Result<uint64_t> ClientImpl::AwaitSequenced(Uin group, Uin sender, ClientMessage
                                           deadline + std::chrono::seconds(1)));
     if (answer.group_seq) return *answer.group_seq;
     if (Now() < deadline) continue;
-    return Status::Unavailable(fmt::format(
-        "the message has no place in group {} yet: the group's home has not replayed the sender's "
-        "region that far; it will, ask again later",
-        group.value()));
+    return Status::Unavailable(
+        fmt::format("the message has no position in group {} yet, because the group's home has not "
+                    "replayed the sender's region that far; try again later",
+                    group.value()));
   }
 }
 

@@ -220,7 +220,7 @@ template <class Answer>
 Result<Answer> Expected(const Result<ResponseBody>& answer) {
   if (!answer.ok()) return answer.status();
   if (const auto* expected = std::get_if<Answer>(&*answer)) return *expected;
-  return Status::BadRequest("the gateway answered something else than was asked");
+  return Status::BadRequest("the gateway's response does not match the request");
 }
 
 template <class Answer>
@@ -238,7 +238,7 @@ Result<Answer> ClientImpl::Ask(const Route& route, RequestBody body, core::Insta
   Result<ResponseBody> answer = AskAny(route, std::move(body), deadline);
   if (!answer.ok()) return answer.status();
   if (auto* expected = std::get_if<Answer>(&*answer)) return std::move(*expected);
-  return Status::BadRequest("the gateway answered something else than was asked");
+  return Status::BadRequest("the gateway's response does not match the request");
 }
 
 }  // namespace homeport::router

@@ -35,7 +35,7 @@ Session::Session(Client* client, SessionOptions options)
 Result<ClientMessageId> Session::Send(Uin to, bool to_group, std::string body) {
   if (state_->queued.size() >= options_.queued_max) {
     return Status::Overloaded(
-        0, fmt::format("{} messages wait to be sent already", state_->queued.size()));
+        0, fmt::format("{} messages are already waiting to be sent", state_->queued.size()));
   }
   const ClientMessageId id = client_->NewClientMessageId();
   state_->queued.push_back({id, to, to_group, std::move(body)});
@@ -44,7 +44,7 @@ Result<ClientMessageId> Session::Send(Uin to, bool to_group, std::string body) {
 
 Status Session::Work(core::Duration wait) {
   if (state_->replaced >= kReplacedMax) {
-    return Status::Refused("another session of this device has come after this one");
+    return Status::Refused("a newer session of this device has replaced this one");
   }
   const auto sync_if_news = [this] {
     const Status synced = state_->has_news ? Sync() : Status();

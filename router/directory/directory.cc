@@ -40,7 +40,7 @@ Status Directory::ServedHere(Uin uin, const HomeOf& recorded) const {
   if (takeovers.IsDead(home.home)) {
     const HomeOf heir = takeovers.HomeNow(home);
     if (heir.home != self_) return Moved(fmt::format("{}", uin.value()), heir);
-    return Status::Unavailable(fmt::format("{} begins to go on for {}; try again",
+    return Status::Unavailable(fmt::format("{} is still completing the failover of {}; try again",
                                            RegionName(self_), RegionName(home.home)));
   }
   if (home.home == self_ && home.adopted) return {};
@@ -71,19 +71,19 @@ Status Directory::NameServedHere(std::string_view name) const {
   if (recorded == self_) return {};
   const core::ShardId shard = core::ShardOfName(name, config_->shards);
   if (core::ActingBy(*store_, shard).HeirOf(recorded) == self_) return {};
-  return Status::Unavailable(
-      fmt::format("{} begins to go on for {}; try again", RegionName(self_), RegionName(recorded)));
+  return Status::Unavailable(fmt::format("{} is still completing the failover of {}; try again",
+                                         RegionName(self_), RegionName(recorded)));
 }
 
 Status Directory::Moved(const std::string& what, const HomeOf& home) const {
   if (config_->FindRegion(home.home) == nullptr) {
     return Status::BadRequest(
-        fmt::format("{} is of incarnation {}, which is no region of cluster {}", what,
+        fmt::format("{} belongs to incarnation {}, which is not a region of cluster {}", what,
                     home.home.value(), config_->cluster));
   }
   RETURN_IF_ERROR(states_->CheckUnblocked(home.home));
   return Status::Moved(home.home, home.epoch,
-                       fmt::format("{} is homed in {}, not in {}: ask there", what,
+                       fmt::format("{} is homed in {}, not in {}; send the request there", what,
                                    RegionName(home.home), RegionName(self_)));
 }
 

@@ -67,21 +67,21 @@ Status RegionStates::CheckUnblocked(Incarnation region) const {
 
 Status RegionStates::CheckOpen(Incarnation region) const {
   if (takeovers_.IsDead(region)) {
-    return Status::Refused(fmt::format("{} is dead, and {} goes on for it: choose another region",
+    return Status::Refused(fmt::format("{} is dead, and its successor is {}; choose another region",
                                        Name(region), Name(takeovers_.HeirOf(region))));
   }
   for (const RegionOrder order : {RegionOrder::kBlock, RegionOrder::kDrain}) {
     const RegionState* state = Ordered(region, order);
     if (state == nullptr) continue;
     return Status::Refused(Describe(*state) +
-                           ": nobody new is to live there; choose another region");
+                           "; it accepts no new users, so choose another region");
   }
   return {};
 }
 
 Status RegionStates::CheckOrder(const RegionState& order) const {
   if (config_->FindRegion(order.region) == nullptr) {
-    return Status::BadRequest(fmt::format("incarnation {} is no region of cluster {}",
+    return Status::BadRequest(fmt::format("incarnation {} is not a region of cluster {}",
                                           order.region.value(), config_->cluster));
   }
   if (!order.on) return {};
@@ -92,9 +92,11 @@ Status RegionStates::CheckOrder(const RegionState& order) const {
                  Ordered(region.incarnation, RegionOrder::kBlock) == nullptr;
         });
     if (leaves_one) return {};
-    return Status::Refused("all other regions are blocked or dead: nobody would be served");
+    return Status::Refused(
+        "all other regions are blocked or dead, so no region would serve clients");
   }
-  if (order.to.empty()) return Status::BadRequest("a drained region's users go somewhere");
+  if (order.to.empty())
+    return Status::BadRequest("a drain needs at least one region to move the users to");
   for (const Incarnation to : order.to) {
     if (to == order.region || config_->FindRegion(to) == nullptr) {
       return Status::BadRequest(

@@ -85,14 +85,18 @@ FrontMeters::FrontMeters(const HttpFrontOptions& options)
     : connections(Gauge(options, "connections", "HTTP and WebSocket connections.")),
       streams(Gauge(options, "streams", "WebSocket connections.")),
       requests(Counter(options, "requests_total", "HTTP requests.")),
-      forwarded(Counter(options, "forwarded_total", "HTTP requests passed on to another region.")),
-      messages(Counter(options, "stream_messages_total", "Messages of clients on streams.")),
-      errors(Counter(options, "errors_total", "HTTP requests answered by an error.")),
-      malformed(Counter(options, "malformed_total", "Connections ended by what is no HTTP.")),
-      refused(Counter(options, "refused_total", "Connections refused: there are too many.")),
-      limited(Counter(options, "limited_total", "Requests refused: faster than is allowed.")),
-      slow(Counter(options, "slow_readers_total", "Streams ended: their client did not read.")),
-      upstream(Counter(options, "upstream_malformed_total", "Answers that could not be read.")) {}
+      forwarded(Counter(options, "forwarded_total", "HTTP requests forwarded to another region.")),
+      messages(Counter(options, "stream_messages_total",
+                       "Messages received from clients on WebSocket streams.")),
+      errors(Counter(options, "errors_total", "HTTP requests that returned an error.")),
+      malformed(Counter(options, "malformed_total",
+                        "Connections closed because they sent invalid HTTP.")),
+      refused(Counter(options, "refused_total", "Connections refused because too many were open.")),
+      limited(Counter(options, "limited_total", "Requests refused by the rate limit.")),
+      slow(Counter(options, "slow_readers_total",
+                   "WebSocket streams closed because the client did not read.")),
+      upstream(
+          Counter(options, "upstream_malformed_total", "Responses that could not be decoded.")) {}
 
 // The link to one region's gateway; it wakes the hub.
 class FrontHub::Line {
@@ -173,7 +177,7 @@ void FrontHub::Cancel(uint64_t number) {
 
 void FrontHub::Make(NewAccount account, Answered answered) {
   if (making_.size() >= kMakingMax) {
-    return answered(Status::Overloaded(1000, "too many accounts are being made here; try again"),
+    return answered(Status::Overloaded(1000, "too many accounts are being created here; try again"),
                     {});
   }
   if (account.home_region.empty()) account.home_region = options.region;

@@ -18,7 +18,7 @@ void GatewayDoor::OnRequest(Instant now, ClientPeer peer, std::string bytes, Doo
   if (!number || fate == RequestFate::kUnreadable || bytes.size() > kRequestBytesMax) {
     ++stats_.malformed;
     const Status why =
-        Status::BadRequest("a request is one frame that holds a Request of client.capnp");
+        Status::BadRequest("a request must be one frame that holds a Request of client.capnp");
     out->replies.push_back({peer, EncodeResponse(number.value_or(0), why)});
     return;
   }
@@ -34,7 +34,7 @@ void GatewayDoor::OnRequest(Instant now, ClientPeer peer, std::string bytes, Doo
       asked_.size() >= options_.requests_max || kept_bytes_ >= options_.kept_bytes_max;
   if (is_congested_ || (is_full && !numbers_.contains({peer, *number}))) {
     ++stats_.overloaded;
-    return refuse(Status::Overloaded(1000, "too many requests are under way here; try again"));
+    return refuse(Status::Overloaded(1000, "too many requests are in flight here; try again"));
   }
   const auto [at, is_new] = numbers_.try_emplace({peer, *number}, next_number_);
   if (is_new) {
@@ -78,8 +78,8 @@ void GatewayDoor::OnAnswer(std::string bytes, DoorOutput* out) {
 
 void GatewayDoor::Reconnected(DoorOutput* out) {
   const Status again = Status::Unavailable(
-      "the gateway was started again: whether the request was carried out is "
-      "unknown; ask again under the same client message id");
+      "the gateway was restarted, so whether the request was carried out is unknown; retry with "
+      "the same client message id");
   while (!by_age_.empty()) {
     const auto at = asked_.find(by_age_.begin()->second);
     const auto [peer, number] = at->second.origin;

@@ -178,18 +178,19 @@ class GatewayHostImpl final : public GatewayHost {
     door_.Tick(now);
     upstream_->Send(core::SharedBytes(EncodeRequest(next_own_number_++, StatusRequest{})));
     const DoorStats& stats = door_.stats();
-    RaiseTo("requests_total", "Requests passed on, or refused.", stats.requests);
-    RaiseTo("answers_total", "Answers passed back.", stats.answers);
-    RaiseTo("malformed_total", "Messages that could not be read.", stats.malformed);
-    RaiseTo("malformed_connections_total", "Connections ended by what is no message.",
-            clients_->malformed());
-    RaiseTo("limited_total", "Requests refused: faster than is allowed.", stats.limited);
-    RaiseTo("overloaded_total", "Requests refused: too many are under way.", stats.overloaded);
+    RaiseTo("requests_total", "Requests forwarded or refused.", stats.requests);
+    RaiseTo("answers_total", "Responses returned to clients.", stats.answers);
+    RaiseTo("malformed_total", "Messages that could not be decoded.", stats.malformed);
+    RaiseTo("malformed_connections_total",
+            "Connections closed because they sent a malformed message.", clients_->malformed());
+    RaiseTo("limited_total", "Requests refused by the rate limit.", stats.limited);
+    RaiseTo("overloaded_total", "Requests refused because too many were in flight.",
+            stats.overloaded);
     RaiseTo("dropped_total", "Messages that could not be sent.",
             clients_->dropped() + upstream_->dropped());
     prometheus::BuildGauge()
         .Name("homeport_door_waiting")
-        .Help("Requests without an answer yet.")
+        .Help("Requests in flight.")
         .Register(*registry_)
         .Add({{"region", options_.region}})
         .Set(static_cast<double>(door_.waiting()));
@@ -209,7 +210,7 @@ class GatewayHostImpl final : public GatewayHost {
       const std::lock_guard lock(mutex_);
       return region_health_;
     }
-    return {false, fmt::format("the gateway of region {} does not answer", options_.region)};
+    return {false, fmt::format("the gateway of region {} does not respond", options_.region)};
   }
 
   const GatewayHostOptions options_;

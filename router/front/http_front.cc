@@ -217,11 +217,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
         failed.category() == http::make_error_code(http::error::bad_target).category();
     if (!is_http || failed == http::error::end_of_stream) return Shut();
     int http_status = 400;
-    Status why = Status::BadRequest(fmt::format("this is no HTTP request: {}", failed.message()));
+    Status why =
+        Status::BadRequest(fmt::format("this is not a valid HTTP request: {}", failed.message()));
     if (failed == http::error::body_limit) {
       http_status = 413;
       why = Status::TooLarge(kApiBodyBytesMax,
-                             fmt::format("a body may have {} bytes", kApiBodyBytesMax));
+                             fmt::format("a body may have at most {} bytes", kApiBodyBytesMax));
     }
     if (failed == http::error::header_limit)
       http_status = parser_->get().target().empty() ? 414 : 431;
@@ -246,8 +247,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     const auto origin = hub_->AllowedOrigin(View(request[http::field::origin]));
     origin_ = origin.value_or("");
     if (!origin) {
-      return Refuse(403,
-                    Status::BadRequest("pages of this origin are not served: see api_origins"));
+      return Refuse(
+          403, Status::BadRequest("requests from this origin are not allowed; see api_origins"));
     }
     const std::string_view target = OriginFormOf(View(request.target()));
     const bool is_stream = target.substr(0, target.find('?')) == kStreamPath;
@@ -258,7 +259,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     if (request.method() == http::verb::options && !origin_.empty()) return Preflight();
     if (is_stream) {
       if (!websocket::is_upgrade(request)) {
-        return Refuse(426, Status::BadRequest("this is for WebSockets"));
+        return Refuse(426, Status::BadRequest("this path accepts only WebSocket connections"));
       }
       return ServeWebSocket(hub_, place_, std::move(stream_), bucket_, request);
     }
@@ -305,8 +306,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     hub_->Cancel(std::exchange(number_, 0));  // it kept this connection alive
     if (is_gone) return;
     Refuse(429, Status::Overloaded(0,
-                                   "so much came behind this request that it cannot wait: take "
-                                   "its answer before the next"));
+                                   "too much data was sent after this request while it was "
+                                   "waiting; read its response before sending the next request"));
   }
 
   void OnAnswer(const ResponseBody& body, core::Incarnation forwarded_to) {
@@ -319,7 +320,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
       return Refuse(HttpStatusOf(status->code()), *status);
     }
     const auto json = AnswerJson(hub_->options.config, body);
-    if (!json) return Refuse(500, Status::Unavailable("the gateway answered something else"));
+    if (!json)
+      return Refuse(500, Status::Unavailable("the gateway's response does not match the request"));
     Write(MakeReply(200, kJsonType, core::ToText(*json)));
   }
 

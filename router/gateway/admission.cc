@@ -84,7 +84,7 @@ struct Admission::ByCommand {
       return command.proof == key.Seal(claimed + std::to_string(command.claim));
     };
     if (self.sealing_key_.Accepts(is_sealed_by)) return {};
-    return Status::BadRequest("this claim was never given out: reserve the name first");
+    return Status::BadRequest("this claim was never issued; reserve the name first");
   }
   // All others change what is their subject's own.
   template <class Change>
@@ -138,9 +138,9 @@ Status Admission::CheckReceiver(Uin to, std::optional<Stranger>* stranger) const
 }
 
 Status Admission::Nobody(Uin uin) const {
-  return Status::BadRequest(fmt::format("there is no {}: its id is of region {}, which knows none",
-                                        uin.value(),
-                                        directory_.RegionName(core::BirthIncarnation(uin))));
+  return Status::BadRequest(
+      fmt::format("there is no account {}: its id belongs to region {}, which has no such account",
+                  uin.value(), directory_.RegionName(core::BirthIncarnation(uin))));
 }
 
 bool Admission::HasAllOfTheDead(Uin uin) const {
@@ -155,17 +155,17 @@ Status Admission::CheckTarget(Incarnation to) const {
   if (to == self_) return {};
   const core::RegionConfig* known = options_.config.FindRegion(to);
   if (known == nullptr) {
-    return Status::BadRequest(fmt::format("incarnation {} is no region of cluster {}", to.value(),
-                                          options_.config.cluster));
+    return Status::BadRequest(fmt::format("incarnation {} is not a region of cluster {}",
+                                          to.value(), options_.config.cluster));
   }
   RETURN_IF_ERROR(states_.CheckOpen(to));
   const core::Duration silence = region_.SilenceOf(to, now_);
   if (silence <= options_.silence_max) return {};
-  return Status::Refused(fmt::format(
-      "{}, the new home, has not been heard of in {} for {} s: whoever is moved there now is "
-      "served nowhere until it is back",
-      known->name, options_.region,
-      std::chrono::duration_cast<std::chrono::seconds>(silence).count()));
+  return Status::Refused(
+      fmt::format("{}, the new home, has not been heard from in {} for {} s; a user moved there "
+                  "now would not be served until it is back",
+                  known->name, options_.region,
+                  std::chrono::duration_cast<std::chrono::seconds>(silence).count()));
 }
 
 // ---- how far the region is
@@ -194,13 +194,13 @@ Status Admission::CheckKnowsAll(Uin uin) {
   if (states_.takeovers().HeirOf(birth) != self_) return {};
   RETURN_IF_ERROR(CheckReady(uin));
   if (HasAllOfTheDead(uin)) return {};
-  return Status::Unavailable(fmt::format("{} has not read all of {} yet; try again",
+  return Status::Unavailable(fmt::format("{} has not reconciled all entries of {} yet; try again",
                                          options_.region, directory_.RegionName(birth)));
 }
 
 Status Admission::CheckShard(ShardId shard) const {
   if (shard.value() < options_.config.shards) return {};
-  return Status::BadRequest(fmt::format("no shard {}: cluster {} has {}, counted from 0",
+  return Status::BadRequest(fmt::format("no shard {}: cluster {} has {} shards, numbered from 0",
                                         shard.value(), options_.config.cluster,
                                         options_.config.shards));
 }
@@ -217,8 +217,9 @@ Status Admission::Serves(Uin uin, const std::optional<core::AccountInfo>& accoun
   RETURN_IF_ERROR(states_.CheckUnblocked(self_));
   RETURN_IF_ERROR(CheckReady(uin));
   if (account && account->kind == kind) return {};
-  return Status::BadRequest(fmt::format("no {} {} here: its id is of region {}, which knows none",
-                                        noun, uin.value(), options_.region));
+  return Status::BadRequest(
+      fmt::format("no {} {} here: its id belongs to region {}, which has no such account", noun,
+                  uin.value(), options_.region));
 }
 
 Status Admission::ServesLatest(Uin uin) {

@@ -135,9 +135,9 @@ void Gateway::Receive(Instant now, ClientPeer peer, const core::Caller* caller,
   self.stats.request_bytes += bytes.size();
   DecodedRequest request = DecodeRequest(bytes);
   if (bytes.size() > kRequestBytesMax) {
-    request.status = Status::TooLarge(kRequestBytesMax,
-                                      fmt::format("a request may have {} bytes, this one has {}",
-                                                  kRequestBytesMax, bytes.size()));
+    request.status = Status::TooLarge(
+        kRequestBytesMax, fmt::format("a request may have at most {} bytes, but this one has {}",
+                                      kRequestBytesMax, bytes.size()));
   }
   if (!request.status.ok()) {
     ++self.stats.malformed;

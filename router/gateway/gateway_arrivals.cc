@@ -32,7 +32,10 @@ void Gateway::Impl::AnswerOrAwaitArrival(const Origin& origin, RequestBody reque
   const bool has_enough = !IsFront(sealing_key, origin.peer) &&
                           arrivals.HeldOf(origin.peer) >= options.arrivals_of_peer_max;
   if (arrivals.full() || has_enough) {
-    return Reply(origin, Status::Overloaded(100, "many users move here; try again"));
+    return Reply(
+        origin,
+        Status::Overloaded(
+            100, "too many requests are waiting for users that are moving here; try again"));
   }
   arrivals.Add(*subject, {origin.peer, origin.number, deadline, std::move(request), known, lease});
   repeats.Wait(origin);
@@ -54,9 +57,9 @@ void Gateway::Impl::LookAtArrivals(Uin subject) {
 
 void Gateway::Impl::RefuseLateArrivals() {
   for (const Arrivals::Held& held : arrivals.TakeExpired(now)) {
-    Release(
-        {held.peer, held.number},
-        Status::Unavailable(fmt::format("its move to {} takes longer; try again", options.region)));
+    Release({held.peer, held.number},
+            Status::Unavailable(fmt::format(
+                "the account's move to {} has not finished yet; try again", options.region)));
   }
 }
 

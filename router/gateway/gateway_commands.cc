@@ -141,7 +141,7 @@ void Gateway::OnDone(Instant now, const replicator::Done& done, GatewayOutput* o
   // Its entry may lie beyond what others take over from here: nobody may count on it.
   if (const Status late = self.region->AcceptsWrites(); status.ok() && !late.ok()) {
     status = Status::NoQuorum(late.message() +
-                              "; this write may have been carried out, and another try tells");
+                              "; this write may have been carried out, so retry to find out");
   }
   ResponseBody answer = status.ok() ? pending.answer_of(done.result) : ResponseBody(status);
   if (auto* written = std::get_if<WrittenAnswer>(&answer); written && !pending.claimed.empty()) {

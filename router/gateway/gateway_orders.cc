@@ -69,7 +69,7 @@ void Gateway::Impl::Answer(const Origin& origin, const ConflictsRequest& request
 
 void Gateway::Impl::Answer(const Origin& origin, const RelayEntriesRequest& request) {
   if (relay_reads.size() >= options.relay_reads_max) {
-    return Reply(origin, Status::Overloaded(100, "many entries are being read; try again"));
+    return Reply(origin, Status::Overloaded(100, "too many entries are being read; try again"));
   }
   const Ticket ticket(next_ticket++);
   relay_reads.emplace(ticket, origin);

@@ -22,8 +22,9 @@ void Gateway::Impl::AnswerOrHold(const Origin& origin, const Request& request, u
   awaits_group = Uin();
   if (auto answer = Try(request, last)) return ReplyOnce(origin, *answer);
   if (polls.full()) {
-    return Reply(origin,
-                 Status::Overloaded(1000, "too many clients wait for news here; try again"));
+    return Reply(
+        origin,
+        Status::Overloaded(1000, "too many clients are waiting for notifications here; try again"));
   }
   constexpr bool kForNews = std::is_same_v<Request, AwaitNewsRequest>;
   Duration wait = std::min<Duration>(std::chrono::milliseconds(wait_ms),

@@ -92,8 +92,8 @@ void Gateway::Impl::Answer(const Origin& origin, const ReadRecordRequest& reques
   if (request.level == ReadLevel::kCritical && read->version < request.at_least) {
     const Status refused = admission.Serves(request.user, AccountKind::kUser, "user");
     if (!refused.ok()) return Reply(origin, refused);
-    return Reply(origin, Status::BadRequest("the record has never had that version, as far as "
-                                            "its home knows"));
+    return Reply(origin,
+                 Status::BadRequest("the record's home region knows no such version of it"));
   }
   ReplyOnce(origin, *read);
 }
@@ -159,7 +159,8 @@ void Gateway::Impl::Answer(const Origin& origin, const DigestRequest& request) {
   if (Status refused = admission.CheckShard(request.shard); !refused.ok())
     return Reply(origin, refused);
   if (digests.size() >= options.digests_max) {
-    return Reply(origin, Status::Overloaded(1000, "many digests are being computed; try again"));
+    return Reply(origin,
+                 Status::Overloaded(1000, "too many digests are being computed; try again"));
   }
   const Ticket ticket(next_ticket++);
   digests.emplace(ticket, origin);

@@ -29,9 +29,10 @@ core::Result<std::optional<Uin>> Gateway::Impl::AwaitedWord(
 void Gateway::Impl::HoldForWord(const Origin& origin, Uin about, Uin sender, core::Command command,
                                 Instant came) {
   if (strangers.full() || strangers.HasMany(sender)) {
-    return Reply(origin, Status::Overloaded(100,
-                                            "many messages wait for a word about whom "
-                                            "they are for; try again"));
+    return Reply(
+        origin,
+        Status::Overloaded(
+            100, "too many messages are waiting for a lookup of their recipient; try again"));
   }
   repeats.Wait(origin);
   strangers.Hold(now, about, sender, [this, origin, came, command = std::move(command)]() mutable {

@@ -21,7 +21,7 @@ constexpr core::Duration kHoldMax = 5min;  // No gateway holds a request for lon
 constexpr uint64_t kRetryAfterMs = 100;
 
 Status Perished() {
-  return Status::Unavailable("this node stood still while the request waited; try again");
+  return Status::Unavailable("this node stalled while the request was waiting; try again");
 }
 
 }  // namespace
@@ -59,7 +59,8 @@ void Dispatcher::Receive(Instant now, ClientPeer peer, SharedBytes bytes, Dispat
   if (!is_repeated &&
       (requests_.size() >= options_.requests_max || request_bytes_ >= options_.request_bytes_max)) {
     return Refuse(
-        key, Status::Overloaded(kRetryAfterMs, "too many requests wait at this node; try again"),
+        key,
+        Status::Overloaded(kRetryAfterMs, "too many requests are waiting at this node; try again"),
         out);
   }
   const core::Duration hold =

@@ -48,7 +48,7 @@ core::Status ConnectionBucket::Take(Instant now) {
 core::Status TooFast(Duration wait, const char* whose) {
   const auto ms = static_cast<uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(wait).count());
   return core::Status::Overloaded(
-      ms, fmt::format("{} asks faster than is allowed; wait {} ms", whose, ms));
+      ms, fmt::format("{} has exceeded its rate limit; wait {} ms", whose, ms));
 }
 
 }  // namespace homeport::router

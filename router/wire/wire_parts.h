@@ -25,14 +25,13 @@ inline core::Status ReadEndpoints(capnp::List<capnp::Text>::Reader from,
                                   std::array<std::string, 3>* to) {
   if (from.size() != to->size()) {
     return core::Status::BadRequest(
-        fmt::format("a group has three replicas; endpoints given: {}", from.size()));
+        fmt::format("a replica group needs three endpoints, but {} were given", from.size()));
   }
   for (unsigned slot = 0; slot < from.size(); ++slot) {
     (*to)[slot] = String(from[slot]);
     if (core::IsEndpoint((*to)[slot])) continue;
     return core::Status::BadRequest(
-        "an endpoint of a group's replica is none: expected one as "
-        "tcp://127.0.0.1:7110");
+        "a replica's endpoint is invalid; expected one like tcp://127.0.0.1:7110");
   }
   return {};
 }
@@ -60,10 +59,9 @@ core::Result<core::ChangeCommand> ReadChange(wire::Change::Reader from);
 
 inline core::Status CheckVersion(uint16_t version) {
   if (version == kClientVersion) return {};
-  return core::Status::BadRequest(
-      fmt::format("version {} of the client protocol is not spoken here: this "
-                  "side speaks version {}",
-                  version, kClientVersion));
+  return core::Status::BadRequest(fmt::format(
+      "version {} of the client protocol is not supported; this program speaks version {}", version,
+      kClientVersion));
 }
 
 }  // namespace homeport::router

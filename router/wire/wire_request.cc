@@ -20,7 +20,7 @@ namespace {
 Status ReadNamedKind(uint8_t number, core::AccountKind* kind) {
   RETURN_IF_ERROR(ReadKind(number, kind));
   if (*kind != core::AccountKind::kPartition) return {};
-  return Status::BadRequest("nobody creates a partition");
+  return Status::BadRequest("a handle partition cannot be created");
 }
 
 // ---- to bytes
@@ -308,7 +308,8 @@ Status ReadRequestBody(wire::Request::Reader from, RequestBody* to) {
       news.watches_token = group.getNewsWatchesToken();
       const auto places = group.getNewsRecords();
       if (places.size() > core::kRecordTablesMax) {
-        return Status::TooLarge(core::kRecordTablesMax, "more tables than a user has");
+        return Status::TooLarge(core::kRecordTablesMax,
+                                "the request names more tables than a user may have");
       }
       for (const auto place : places) {
         news.records.push_back({String(place.getTable()), String(place.getSnapshot())});
@@ -334,13 +335,13 @@ Status ReadRequestBody(wire::Request::Reader from, RequestBody* to) {
       return {};
     case wire::Request::ORDER_REGION: {
       auto state = core::DecodeRegionState(core::View(from.getOrderRegion()));
-      if (!state.has_value()) return Status::BadRequest("this is no order of a region");
+      if (!state.has_value()) return Status::BadRequest("the admin command is malformed");
       *to = core::OrderRegion{std::move(*state)};
       return {};
     }
     case wire::Request::WRITE_JOURNAL: {
       auto record = core::DecodeJournal(core::View(from.getWriteJournal()));
-      if (!record.has_value()) return Status::BadRequest("this is no record of the journal");
+      if (!record.has_value()) return Status::BadRequest("the journal record is malformed");
       *to = core::WriteJournal{std::move(*record)};
       return {};
     }
@@ -375,7 +376,7 @@ Status ReadRequestBody(wire::Request::Reader from, RequestBody* to) {
     case wire::Request::READ_RECORD: {
       auto group = from.getReadRecord();
       if (group.getLevel() > static_cast<uint8_t>(ReadLevel::kLatest)) {
-        return Status::BadRequest(fmt::format("no such level of a read: {}", group.getLevel()));
+        return Status::BadRequest(fmt::format("no such read level: {}", group.getLevel()));
       }
       *to = ReadRecordRequest{Uin(group.getReadUser()), String(group.getReadTable()),
                               String(group.getReadKey()), static_cast<ReadLevel>(group.getLevel()),

@@ -42,7 +42,7 @@ Status ReadAccount(wire::Account::Reader from, AccountView* to) {
 Status ReadError(wire::Error::Reader from, ResponseBody* to) {
   const uint16_t code = from.getCode();
   if (code == static_cast<uint16_t>(Code::kOk) || code > static_cast<uint16_t>(core::kLastCode)) {
-    return Status::BadRequest(fmt::format("the gateway answered an unknown code {}: {}", code,
+    return Status::BadRequest(fmt::format("the gateway returned an unknown code {}: {}", code,
                                           core::View(from.getMessage())));
   }
   Status status(static_cast<Code>(code), String(from.getMessage()));
@@ -102,7 +102,7 @@ Status ReadSyncResult(wire::Response::Sync::Reader from, ResponseBody* to) {
   }
   for (auto contact : from.getContacts()) {
     if (contact.getRelation() > static_cast<uint8_t>(core::Relation::kFriends)) {
-      return Status::BadRequest("a contact in a relation that is not known here");
+      return Status::BadRequest("the response has a contact with an unknown relation");
     }
     result.contacts.push_back({Uin(contact.getPeer()), String(contact.getPeerName()),
                                static_cast<core::Relation>(contact.getRelation()),
@@ -129,7 +129,7 @@ Status ReadSyncResult(wire::Response::Sync::Reader from, ResponseBody* to) {
     out.sent_at_ms = message.getSentAtMs();
     out.body = String(message.getBody());
     if (message.getEvent() > static_cast<uint8_t>(core::GroupEventKind::kOpened)) {
-      return Status::BadRequest("an event of a kind that is not known here");
+      return Status::BadRequest("the response has an event of an unknown kind");
     }
     out.event = {static_cast<core::GroupEventKind>(message.getEvent()), Uin(message.getSubject()),
                  String(message.getText())};
@@ -193,7 +193,7 @@ Status ReadReport(wire::Status::Reader from, ResponseBody* to) {
   }
   for (const auto bytes : from.getStates()) {
     auto state = core::DecodeRegionState(core::View(bytes));
-    if (!state.has_value()) return Status::BadRequest("an order of a region that is none");
+    if (!state.has_value()) return Status::BadRequest("the response has a malformed admin command");
     report.states.push_back(std::move(*state));
   }
   for (const auto tail : from.getTails()) {
@@ -208,7 +208,8 @@ Status ReadReport(wire::Status::Reader from, ResponseBody* to) {
   report.blocked_zone = String(from.getBlockedZone());
   if (from.hasTakeovers()) {
     auto takeovers = core::DecodeTakeovers(core::View(from.getTakeovers()));
-    if (!takeovers.has_value()) return Status::BadRequest("takeovers that are none");
+    if (!takeovers.has_value())
+      return Status::BadRequest("the response has a malformed list of failovers");
     report.takeovers = std::move(*takeovers);
   }
   *to = std::move(report);
@@ -218,7 +219,7 @@ Status ReadJournal(wire::Response::Journal::Reader from, ResponseBody* to) {
   JournalPage page;
   for (const auto bytes : from.getJournalRecords()) {
     auto record = core::DecodeJournal(core::View(bytes));
-    if (!record.has_value()) return Status::BadRequest("a record of the journal that is none");
+    if (!record.has_value()) return Status::BadRequest("the journal record is malformed");
     page.records.push_back(std::move(*record));
   }
   page.more = from.getJournalMore();
@@ -238,7 +239,7 @@ Status ReadConflicts(wire::Response::Conflicts::Reader from, ResponseBody* to) {
   ConflictsPage page;
   for (const auto bytes : from.getListedConflicts()) {
     auto conflict = core::DecodeListedConflict(core::View(bytes));
-    if (!conflict.has_value()) return Status::BadRequest("a conflict that is none");
+    if (!conflict.has_value()) return Status::BadRequest("the response has a malformed conflict");
     page.conflicts.push_back(std::move(*conflict));
   }
   if (from.getMoreConflicts()) {
@@ -252,14 +253,14 @@ Status ReadHandle(wire::Response::Handle::Reader from, ResponseBody* to) {
   answer.name = String(from.getHandleName());
   if (from.getHandleRow().size() > 0) {
     answer.handle = core::DecodeHandle(core::View(from.getHandleRow()));
-    if (!answer.handle) return Status::BadRequest("a handle that is none");
+    if (!answer.handle) return Status::BadRequest("the response has a malformed handle");
   }
   *to = std::move(answer);
   return {};
 }
 Status ReadHandles(capnp::Data::Reader from, ResponseBody* to) {
   auto owned = core::DecodeOwnedHandles(core::View(from));
-  if (!owned) return Status::BadRequest("handles of an owner that are none");
+  if (!owned) return Status::BadRequest("the response has a malformed list of handles");
   *to = std::move(*owned);
   return {};
 }

@@ -105,7 +105,7 @@ def nobody_is_no_receiver(cluster, urls, alice, bob):
         return sh.post("/v1/send", {"from": alice, "client_message_id": str(number), "to": to, "text": "hi"})
     nobody, other = (str((int(bob) >> 48 << 48) + 10**9 + n) for n in range(2))
     status, problem = send(100, nobody)
-    c.check(status == 400 and "region hk, which knows none" in problem["detail"], problem)
+    c.check(status == 400 and "region hk, which has no such account" in problem["detail"], problem)
     c.check(send(101, bob)[0] == 200, "to bob")
     cluster.run("region", "kill", "hk")
     status, answer = send(102, other)

@@ -74,15 +74,18 @@ def homes(cluster):
 
 
 def check_bad_input(cluster):
-    cluster.refused(BAD_REQUEST, "is at home in sh already", "user", "migrate", name(0), "--to", "sh")
+    cluster.refused(BAD_REQUEST, "already has the home region sh", "user", "migrate", name(0),
+                    "--to", "sh")
     cluster.refused(BAD_REQUEST, "no region nowhere", "user", "migrate", name(0), "--to", "nowhere")
     cluster.refused(BAD_REQUEST, "no user nobody", "user", "migrate", "nobody", "--to", "hk")
-    cluster.refused(BAD_REQUEST, "nobody moves", "user", "migrate", "--from", "sh", "--to", "sh")
+    cluster.refused(BAD_REQUEST, "name the same region", "user", "migrate", "--from", "sh", "--to",
+                    "sh")
     cluster.refused(BAD_REQUEST, "name is empty", "user", "migrate", name(0), "--to", "")
     cluster.refused(2, "a number of moves", "user", "migrate", "--from", "sh", "--to", "hk", "--rate", "")
     cluster.refused(2, "requires --from", "user", "migrate", name(0), "--to", "hk", "--fraction", "0.1")
-    cluster.refused(BAD_REQUEST, "a rate is", "user", "migrate", "--from", "sh", "--to", "hk", "--rate", "fast")
-    cluster.refused(2, "whom?", "user", "migrate", "--to", "hk")
+    cluster.refused(BAD_REQUEST, "moves per second", "user", "migrate", "--from", "sh", "--to",
+                    "hk", "--rate", "fast")
+    cluster.refused(2, "name the users", "user", "migrate", "--to", "hk")
 
 
 def names_file(cluster, numbers):
@@ -96,10 +99,13 @@ def check_two_operators(cluster):
     """The first goes on; the second is told by whom and since when, unless it asks for the same."""
     first = cluster.start("user", "migrate", "--from", "sh", "--to", "hk", "--rate", "1/s")
     c.wait_for("somebody has moved", lambda: homes(cluster)["hk"] > 0)
-    cluster.refused(REFUSED, "users of sh are moved by ", "user", "migrate", "--from", "sh", "--to", "ca")
+    cluster.refused(REFUSED, "users of sh are being moved by ", "user", "migrate", "--from", "sh",
+                    "--to", "ca")
     everybody = names_file(cluster, range(USERS))
-    cluster.refused(REFUSED, "users of sh are moved by ", "user", "migrate", "--users", everybody, "--to", "ca")
-    cluster.refused(REFUSED, "users of sh are moved by ", "region", "drain", "sh", "--to", "ca")
+    cluster.refused(REFUSED, "users of sh are being moved by ", "user", "migrate", "--users",
+                    everybody, "--to", "ca")
+    cluster.refused(REFUSED, "users of sh are being moved by ", "region", "drain", "sh", "--to",
+                    "ca")
     c.check(homes(cluster)["ca"] == 0, "nobody was moved by the others")
     c.check(all(r["orders"] == [] for r in cluster.json("status")["regions"]), "and nothing was ordered")
     again = cluster.json("user", "migrate", "--from", "sh", "--to", "hk")
@@ -122,7 +128,8 @@ def check_moving_already(cluster):
     try:
         moving = c.wait_for("somebody is on the way", lambda: [
             u["name"] for u in cluster.json("user", "list", "--via", "sh")["users"] if "moving" in u])
-        cluster.refused(REFUSED, "is moving to hk already, by ", "user", "migrate", moving[0], "--to", "ca", "--via", "sh")
+        cluster.refused(REFUSED, "is already moving to hk, by ", "user", "migrate", moving[0],
+                        "--to", "ca", "--via", "sh")
     finally:
         os.kill(pid, signal.SIGCONT)
     mover.kill()
@@ -143,7 +150,7 @@ def move(cluster, *args):
         try:
             return cluster.json("user", "migrate", *args, timeout=180)
         except c.CommandFailed as failed:
-            passing = ("UNAVAILABLE", "NO_QUORUM", "has not been heard of")
+            passing = ("UNAVAILABLE", "NO_QUORUM", "has not been heard from")
             c.check(any(words in failed.stderr for words in passing), failed)
     raise AssertionError(f"{args}: does not come to its end")
 

@@ -211,7 +211,7 @@ def json_bodies(cluster):
                          "did you mean from?"),
                         (b'{"from": "1", "to": "2", "client_message_id": "1", "txet": "private"}',
                          "did you mean text?"),
-                        (b"[" * 20000, "nested deeper")):
+                        (b"[" * 20000, "nested at most")):
         status, response = api.Api(address).post("/v1/send", body)
         said = json.dumps(response)
         c.check(status == 400 and words in said and "private" not in said, f"{body[:80]}: {said}")

@@ -568,7 +568,7 @@ TEST_F(AuthorizerTest, OperatorActionsAndRefusalsAreRecordedWithoutTokensOrBodie
   const core::AuditRecord& refused = audited_[0];
   EXPECT_EQ(refused.who, "user bob (token)");
   EXPECT_EQ(refused.what, "SendMessage of " + std::to_string(alice_.value()));
-  EXPECT_EQ(refused.outcome, "REFUSED: the token is of another user");
+  EXPECT_EQ(refused.outcome, "REFUSED: the token belongs to another user");
   EXPECT_TRUE(refused.refusal == core::Refusal::kForbidden);
 
   const core::AuditRecord& action = audited_[1];

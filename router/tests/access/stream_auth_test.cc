@@ -198,7 +198,7 @@ TEST_F(StreamAuthTest, TheTokenIsWatchedAcrossTimeoutsAndOutagesUntilItIsRevoked
 TEST_F(StreamAuthTest, AForbiddenRequestFailsAlone) {
   LogIn(tokens_.IssueToUser("alice"));
   const uint64_t ask = Say(R"({"id": 2, "sync": {"user": "8"}})").asks.at(0).token;
-  const StreamOutput out = Respond(ask, core::Status::Refused("the token is of another user"));
+  const StreamOutput out = Respond(ask, core::Status::Refused("the token belongs to another user"));
   EXPECT_EQ(Told(out, "/error/status"), "403");
   EXPECT_EQ(CloseCode(out), 0);
 }

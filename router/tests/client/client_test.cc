@@ -197,7 +197,8 @@ TEST(ClientTest, CreateElsewhereTellsHowToFinishACreationThatStoppedHalfWay) {
       nullptr, [&](ThreeRegions& regions) { BindWithoutAccount(regions, kHk, "alice", &bound); });
   const auto refused = cluster.Connect(kSh)->Create(kUser, "alice", "ca");
   EXPECT_EQ(refused.status().code(), Code::kTaken);
-  EXPECT_NE(refused.status().message().find("create it with home hk"), std::string::npos)
+  EXPECT_NE(refused.status().message().find("create the account again with home hk"),
+            std::string::npos)
       << refused.status();
 }
 

@@ -181,7 +181,7 @@ TEST_F(GatewayOrdersTest, NobodyIsMovedIntoARegionThatIsNotHeardOf) {
   const auto into = AskAsOperator(kSh, core::ChangeCommand(core::MoveHome{bob_, kHkIncarnation}));
   const Status refused = std::get<Status>(into.body);
   EXPECT_EQ(refused.code(), Code::kRefused);
-  EXPECT_NE(refused.message().find("hk, the new home, has not been heard of in sh for 3600 s"),
+  EXPECT_NE(refused.message().find("hk, the new home, has not been heard from in sh for 3600 s"),
             std::string::npos)
       << refused;
   const auto other = AskAsOperator(kSh, core::ChangeCommand(core::MoveHome{bob_, Incarnation(3)}));

@@ -56,8 +56,9 @@ TEST_F(GatewayStrangersTest, NobodyIsNoReceiverWhereverItsIdIsFrom) {
           RequestBody(core::ChangeCommand(core::AskContact{alice_, uin, "hi"}))}) {
       const Status refused = t_.Get<Status>(kSh, request);
       EXPECT_EQ(refused.code(), Code::kBadRequest) << refused;
-      EXPECT_NE(refused.message().find(std::string("region ") + region + ", which knows none"),
-                std::string::npos)
+      EXPECT_NE(
+          refused.message().find(std::string("region ") + region + ", which has no such account"),
+          std::string::npos)
           << refused;
     }
   }
