@@ -41,7 +41,7 @@ class BlockingStore {
     while (!change.result()) {
       const core::Instant now = core::SteadyNow();
       if (now >= end) {
-        return core::Status::Unavailable("the coordination store does not answer");
+        return core::Status::Unavailable("the coordination store does not respond");
       }
       if (auto request = change.Next(now)) {
         const Answer answer = Ask(std::move(*request), end - now);

@@ -82,10 +82,11 @@ class CoordinationServerImpl final : public CoordinationServer {
           .Set(static_cast<double>(value));
     };
     const StoreStatus status = machine_->Describe();
-    set("revision", "Raised by one with every change.", status.revision.value());
-    set("rows", "Rows that there are.", status.rows);
-    set("leases", "Leases that have not ended.", status.leases);
-    set("waiting_watches", "Callers that wait for a change.", machine_->waiting());
+    set("revision", "The store's revision, which rises by one with every change.",
+        status.revision.value());
+    set("rows", "Rows in the coordination store.", status.rows);
+    set("leases", "Leases that have not expired.", status.leases);
+    set("waiting_watches", "Callers waiting for a change.", machine_->waiting());
   }
 
   Status Turn() {
@@ -184,10 +185,10 @@ Result<std::unique_ptr<CoordinationServer>> CoordinationServer::Open(
     core::Context&, const CoordinationServerOptions& options) {
   ASSIGN_OR_RETURN(const auto file, core::FindAnyFile(options.dir + "/store"));
   if (!file) {
-    return Status::Unavailable(fmt::format(
-        "there is no coordination store in {}: is the disk mounted? Only for a cluster that never "
-        "had one: --new",
-        options.dir));
+    return Status::Unavailable(
+        fmt::format("there is no coordination store in {}: is the disk mounted? Use --new only for "
+                    "a cluster that never had one",
+                    options.dir));
   }
   ASSIGN_OR_RETURN(auto lock, core::DirectoryLock::Take(options.dir));
   ASSIGN_OR_RETURN(auto store, OpenStore(options.dir));

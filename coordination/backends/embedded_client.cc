@@ -105,7 +105,7 @@ class EmbeddedClient final : public QueuedClient {
       if (pending == pending_.end()) continue;  // late, or a second one
       if (!IsAnswerTo(pending->second.call.request, answer->answer)) {
         core::LogWarn("coordination_answer_malformed",
-                      {{"why", "it is of another kind than what was asked"}});
+                      {{"why", "the response does not match the request"}});
         continue;
       }
       pending_.erase(pending);

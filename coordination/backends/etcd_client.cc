@@ -258,7 +258,7 @@ class EtcdClient final : public QueuedClient {
   static Status TooMuchAtOnce(const Watch& watch) {
     return Status::Trimmed(
         core::Seq(watch.from.value() + 1),
-        fmt::format("more has changed since revision {} than one answer may hold: list again",
+        fmt::format("more has changed since revision {} than one response can hold; list again",
                     watch.from));
   }
 
@@ -328,10 +328,11 @@ core::Result<std::unique_ptr<CoordinationClient>> OpenEtcd(const std::string& cl
        {&access.ca_file, &access.cert_file, &access.key_file, &access.password_file}) {
     if (!file->empty()) RETURN_IF_ERROR(core::ReadFile(*file).status());
   }
-  if (endpoints.empty()) return Status::BadRequest("an etcd has at least one endpoint");
+  if (endpoints.empty()) return Status::BadRequest("etcd needs at least one endpoint");
   for (const std::string& endpoint : endpoints) {
     if (endpoint.starts_with("http://") || endpoint.starts_with("https://")) continue;
-    return Status::BadRequest("an etcd's endpoint is like http://127.0.0.1:2379, not " + endpoint);
+    return Status::BadRequest("expected an etcd endpoint like http://127.0.0.1:2379, not " +
+                              endpoint);
   }
   return std::unique_ptr<CoordinationClient>(
       std::make_unique<EtcdClient>(cluster, std::move(endpoints), access));

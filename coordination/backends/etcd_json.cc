@@ -74,20 +74,24 @@ std::optional<Json> Parse(std::string_view body) {
 }
 
 Status NotAsEtcd() {
-  return Status::BadRequest("the answer is not as etcd gives it: is the endpoint an etcd's?");
+  return Status::BadRequest(
+      "the response is not in etcd's format; is the endpoint an etcd server?");
 }
 
 // Answered as if all were well: what changes something may have been carried out.
 Status Unreadable(const Request& request) {
   if (!IsWrite(request)) return NotAsEtcd();
-  return Status::NoQuorum(NotAsEtcd().message() + " It may have carried it out: read it back");
+  return Status::NoQuorum(NotAsEtcd().message() +
+                          " The request may have been carried out; read the rows to find out");
 }
 
 Result<Row> TakeRow(const Json& from, std::string_view prefix) {
   const auto key = Bytes(from, "key");
   const auto value = Bytes(from, "value");
   if (!key || !value || !key->starts_with(prefix) || value->size() < kTokenBytes) {
-    return Status::Corrupt("a row below our prefix in etcd is not ours: who else writes there?");
+    return Status::Corrupt(
+        "a row under this cluster's prefix in etcd was not written by Homeport; does another "
+        "program write there?");
   }
   Row row;
   row.key = key->substr(prefix.size());
@@ -102,7 +106,9 @@ Result<Row> TakeRow(const Json& from, std::string_view prefix) {
   if (IsKey(row.key) && row.value.size() <= kValueBytesMax && row.revision != Revision(0)) {
     return row;
   }
-  return Status::Corrupt("a row below our prefix in etcd is not ours: who else writes there?");
+  return Status::Corrupt(
+      "a row under this cluster's prefix in etcd was not written by Homeport; does another program "
+      "write there?");
 }
 
 Status TakeRows(const Json& range, std::string_view prefix, std::vector<Row>* rows) {
@@ -123,7 +129,7 @@ Status Failure(const Request& request, int http, std::string_view body) {
   const std::string message = Text(error, "message");
   const auto code =
       static_cast<int64_t>(std::max(Number(error, "code"), Number(error, "grpc_code")));
-  const std::string told = fmt::format("etcd answers {}: {}", http, message);
+  const std::string told = fmt::format("etcd returned {}: {}", http, message);
   if (code == kNotFound) return Status::Refused(told);
   if (code == kInvalidArgument) return Status::BadRequest(told);
   if (code == kResourceExhausted) {
@@ -229,7 +235,7 @@ Answer DecodeLease(const Request& request, const Json& json) {
   const uint64_t ttl = Number(json, "TTL");
   const uint64_t id = Number(json, "ID");
   if (id == 0) return Unreadable(request);
-  if (ttl == 0) return Status::Refused(fmt::format("there is no lease {:x}: it ended", id));
+  if (ttl == 0) return Status::Refused(fmt::format("lease {:x} has expired or was revoked", id));
   return Leased{LeaseId(id), std::chrono::seconds(ttl)};
 }
 
@@ -267,7 +273,7 @@ std::optional<Answer> EtcdJson::DecodeLine(std::string_view line) const {
   if (const uint64_t first = Number(result, "compact_revision"); first != 0) {
     return Status::Trimmed(
         core::Seq(first),
-        fmt::format("changes before revision {} are not kept: list again", first));
+        fmt::format("changes before revision {} are no longer kept; list again", first));
   }
   if (IsTrue(result, "canceled")) {
     return Status::Unavailable("etcd ended the watch: " + Text(result, "cancel_reason"));
@@ -311,8 +317,8 @@ std::string KnownFaults(std::string_view version) {
       (first == 3 && (second < 4 || (second == 4 && third < 42) || (second == 5 && third < 18)));
   if (!is_old) return "";
   return fmt::format(
-      "etcd {} has known faults: after a pause it may end leases that are kept, lose changes of "
-      "watches, and show old rows; 3.5.18 and 3.4.42 have them mended",
+      "etcd {} has known bugs: after a pause it may expire leases that are being renewed, lose "
+      "changes in watches, and return stale rows; 3.5.18 and 3.4.42 fix them",
       version);
 }
 

@@ -38,9 +38,9 @@ Result<Row> Take(wire::Row::Reader from) {
   row.revision = Revision(from.getRevision());
   row.token = Token(from.getToken());
   row.lease = LeaseId(from.getLease());
-  if (!IsKey(row.key)) return Status::BadRequest("a row's key is none");
+  if (!IsKey(row.key)) return Status::BadRequest("a row's key is invalid");
   if (row.value.size() > kValueBytesMax) return Status::BadRequest("a row's value is too long");
-  if (row.revision == Revision(0)) return Status::BadRequest("a row has a revision");
+  if (row.revision == Revision(0)) return Status::BadRequest("a row must have a revision");
   return row;
 }
 
@@ -63,7 +63,7 @@ Result<std::vector<Row>> TakeRows(capnp::List<wire::Row>::Reader from, size_t ma
   if (from.size() > max) return Status::BadRequest("too many rows");
   std::vector<Row> rows;
   for (const auto one : from) {
-    if (one.getDeleted()) return Status::BadRequest("a deleted row is no row");
+    if (one.getDeleted()) return Status::BadRequest("a deleted row is not allowed here");
     ASSIGN_OR_RETURN(rows.emplace_back(), Take(one));
   }
   return rows;
@@ -279,14 +279,14 @@ Result<Answer> TakeAnswer(wire::Answer::Reader from) {
     case wire::Answer::STATUS:
       return TakeStatus(from.getStatus());
   }
-  return Status::BadRequest("an answer of an unknown kind");
+  return Status::BadRequest("a response of an unknown kind");
 }
 
 Status CheckVersion(uint16_t version) {
   if (version == wire::VERSION) return {};
   return Status::BadRequest(
-      fmt::format("version {} of the coordination store's messages; this one speaks {}", version,
-                  wire::VERSION));
+      fmt::format("a coordination store message has version {}; this program speaks version {}",
+                  version, wire::VERSION));
 }
 
 // Of a root that has a version.

@@ -20,15 +20,16 @@ bool IsKeyText(std::string_view text) {
 
 Status CheckKey(std::string_view key) {
   if (IsKey(key)) return {};
-  return Status::BadRequest(fmt::format("a key is 1 to {} of a-z, 0-9 and / . _ -", kKeyBytesMax));
+  return Status::BadRequest(
+      fmt::format("a key must have 1 to {} characters of a-z, 0-9 and / . _ -", kKeyBytesMax));
 }
 Status CheckPrefix(std::string_view prefix) {
   if (IsKeyText(prefix)) return {};
   return Status::BadRequest(
-      fmt::format("a prefix is up to {} of a-z, 0-9 and / . _ -", kKeyBytesMax));
+      fmt::format("a prefix may have up to {} characters of a-z, 0-9 and / . _ -", kKeyBytesMax));
 }
 Status CheckLease(LeaseId lease) {
-  return lease == LeaseId(0) ? Status::BadRequest("lease 0 is no lease") : Status();
+  return lease == LeaseId(0) ? Status::BadRequest("0 is not a valid lease") : Status();
 }
 
 Status Check(const Get& get) {
@@ -39,10 +40,11 @@ Status Check(const List& list) {
   return CheckPrefix(list.after);
 }
 Status Check(const CompareAndSet& set) {
-  if (set.token == Token(0)) return Status::BadRequest("a compare-and-set has a token");
+  if (set.token == Token(0)) return Status::BadRequest("a compare-and-set needs a token");
   if (set.terms.empty() || set.terms.size() > kTermsMax) {
-    return Status::BadRequest(fmt::format("a compare-and-set has 1 to {} terms; this has {}",
-                                          kTermsMax, set.terms.size()));
+    return Status::BadRequest(
+        fmt::format("a compare-and-set must have 1 to {} terms, but this one has {}", kTermsMax,
+                    set.terms.size()));
   }
   std::set<std::string_view> keys;
   size_t bytes = 0;
@@ -54,24 +56,25 @@ Status Check(const CompareAndSet& set) {
     if (!term.write.has_value()) continue;
     if (!term.write->value.has_value()) {
       if (term.expected != Revision(0)) continue;
-      return Status::BadRequest(
-          fmt::format("{}: what is not there cannot be deleted: only look at it", term.key));
+      return Status::BadRequest(fmt::format(
+          "{}: a row that is expected to be absent cannot be deleted; only compare it", term.key));
     }
     if (term.write->value->size() > kValueBytesMax) {
       return Status::TooLarge(kValueBytesMax,
-                              fmt::format("the value of {} has {} bytes; at most {}", term.key,
+                              fmt::format("the value of {} has {} bytes; the limit is {}", term.key,
                                           term.write->value->size(), kValueBytesMax));
     }
     bytes += term.write->value->size();
   }
   if (bytes <= kRequestBytesMax) return {};
-  return Status::TooLarge(kRequestBytesMax,
-                          fmt::format("the values of a compare-and-set have {} bytes; at most {}",
-                                      bytes, kRequestBytesMax));
+  return Status::TooLarge(
+      kRequestBytesMax,
+      fmt::format("the values of a compare-and-set have {} bytes; the limit is {}", bytes,
+                  kRequestBytesMax));
 }
 Status Check(const GrantLease& grant) {
   if (grant.ttl >= kLeaseTtlMin && grant.ttl <= kLeaseTtlMax) return {};
-  return Status::BadRequest(fmt::format("a lease is for {} to {} seconds, not {}",
+  return Status::BadRequest(fmt::format("a lease must last {} to {} seconds, not {}",
                                         kLeaseTtlMin.count(), kLeaseTtlMax.count(),
                                         grant.ttl.count()));
 }
@@ -86,7 +89,7 @@ Status Check(const Watch& watch) {
   if (watch.from == Revision(0)) return Status::BadRequest("revisions begin at 1");
   if (watch.wait.count() >= 0 && watch.wait <= kWatchWaitMax) return {};
   return Status::BadRequest(
-      fmt::format("a watch waits for 0 to {} seconds", kWatchWaitMax.count()));
+      fmt::format("a watch may wait for 0 to {} seconds", kWatchWaitMax.count()));
 }
 Status Check(const AskStatus&) {
   return {};
@@ -107,9 +110,10 @@ bool IsKey(std::string_view text) {
 Status NoAnswer(bool perhaps_written) {
   if (perhaps_written) {
     return Status::NoQuorum(
-        "the coordination store did not answer in time; it may have carried it out: read it back");
+        "the coordination store did not respond in time; the request may have been carried out, so "
+        "read the rows to find out");
   }
-  return Status::Unavailable("the coordination store did not answer in time");
+  return Status::Unavailable("the coordination store did not respond in time");
 }
 
 bool IsAnswerTo(const Request& request, const Answer& answer) {

@@ -41,7 +41,7 @@ void RecordChange::OnAnswer(Instant now, const Answer& answer) {
     } else if (settled.done) {
       result_ = Status();
     } else if (++tries_ == kTriesMax) {
-      result_ = Status::Unavailable("others changed the record again and again: try again");
+      result_ = Status::Unavailable("other processes kept changing the record; try again");
     }
     return;
   }

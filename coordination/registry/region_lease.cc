@@ -58,8 +58,8 @@ class WriteLeaseRow : public RegisterIncarnation {
     const auto& attempt = takeovers->state.attempt;
     if (!attempt || !attempt->Kills(record().number)) return {};
     return core::Status::Unavailable(
-        "it is being taken over; it gets no lease unless that is aborted: `homeport region "
-        "failover abort`");
+        "it is being failed over, and gets no lease unless `homeport region failover abort` "
+        "cancels that");
   }
   const LeaseId lease_;
   const bool is_shared_;

@@ -45,7 +45,7 @@ Result<uint64_t> NumberIn(const std::map<std::string, Row>& rows, std::string_vi
   };
   RETURN_IF_ERROR(DecodeRecord<wire::NumberRecord>(row->second.value, read));
   if (number <= max) return number;
-  return Status::Corrupt(fmt::format("the row {} has {}; at most {}", key, number, max));
+  return Status::Corrupt(fmt::format("the row {} holds {}; the limit is {}", key, number, max));
 }
 
 std::string NumberedKey(std::string_view prefix, Incarnation number) {
@@ -107,7 +107,7 @@ Result<IncarnationRecord> DecodeIncarnation(std::string_view bytes) {
         }
         record.state = static_cast<IncarnationState>(root.getState());
         if (IsRegion(record.region)) return {};
-        return Status::Corrupt("an incarnation is of a region with a name");
+        return Status::Corrupt("an incarnation must have a region name");
       }));
   return record;
 }
@@ -162,7 +162,7 @@ Result<Term> OutsideTakeovers(const std::map<std::string, Row>& rows) {
   if (row == rows.end()) return Term{std::string(kTakeoversKey), Revision(0), std::nullopt};
   ASSIGN_OR_RETURN(const TakeoverRecord takeovers, DecodeTakeoverRecord(row->second.value));
   if (takeovers.state.attempt.has_value()) {
-    return Status::Unavailable("a region is being taken over: this one joins when that is over");
+    return Status::Unavailable("a failover is in progress; this region joins when it has finished");
   }
   return Term{row->first, row->second.revision, std::nullopt};
 }
@@ -190,14 +190,13 @@ RecordChange::Decision RegisterIncarnation::Decide(const Rows& rows) {
     // Whatever it is called by now: who is over may have another name (docs/return.md).
     const bool joins = known->state == IncarnationState::kJoining;
     if (known->state != IncarnationState::kLive && !joins) {
-      return Status::Fenced(
-          fmt::format("incarnation {0} of {1} is {2}, and its directory serves no more: `homeport "
-                      "region rejoin "
-                      "{1}` brings the region back as a new one, on another",
-                      record_.number.value(), known->region, StateName(known->state)));
+      return Status::Fenced(fmt::format(
+          "incarnation {0} of {1} is {2}, and its directory can no longer serve; `homeport region "
+          "rejoin {1}` brings the region back as a new incarnation, in another directory",
+          record_.number.value(), known->region, StateName(known->state)));
     }
     if (known->region != record_.region) {
-      return Status::BadRequest(fmt::format("incarnation {} is of region {}, not of {}",
+      return Status::BadRequest(fmt::format("incarnation {} belongs to region {}, not to {}",
                                             record_.number.value(), known->region, record_.region));
     }
     if (joins) {
@@ -231,7 +230,7 @@ RecordChange::Decision ClaimIncarnation::Decide(const Rows& rows) {
   if (!last.ok()) return last.status();
   const uint64_t below = std::max<uint64_t>(*last, above_.value());
   if (below == kIncarnationMax) {
-    return Status::Refused(fmt::format("all {} numbers of incarnations are given", below));
+    return Status::Refused(fmt::format("all {} incarnation numbers are used", below));
   }
   number_ = Incarnation(static_cast<uint16_t>(below + 1));
   return std::vector<Term>{
@@ -256,7 +255,7 @@ RecordChange::Decision ReserveNumbers::Decide(const Rows& rows) {
   if (!through.ok()) return through.status();
   const uint64_t below = std::max(*through, above_);
   if (below > max_ - count_) {
-    return Status::Refused(fmt::format("{} run out: {} are given", what_, below));
+    return Status::Refused(fmt::format("the {} have run out: {} are used", what_, below));
   }
   first_ = below + 1;
   return std::vector<Term>{WriteTerm(rows, key_, EncodeNumber(last()))};

@@ -66,7 +66,7 @@ Result<TakeoverRecord> DecodeTakeoverRecord(std::string_view bytes) {
   RETURN_IF_ERROR(
       DecodeRecord<wire::TakeoverRecord>(bytes, [&](wire::TakeoverRecord::Reader root) -> Status {
         auto state = core::DecodeTakeoverState(core::View(root.getState()));
-        if (!state) return Status::Corrupt("takeovers that this program cannot read");
+        if (!state) return Status::Corrupt("this program cannot read the failover record");
         record.state = std::move(*state);
         record.last_attempt = root.getLastAttempt();
         record.order = root.getOrder();
@@ -105,7 +105,7 @@ Result<TakeoverAnswer> DecodeTakeoverAnswer(std::string_view bytes) {
             answer.positions.begin(), answer.positions.end(),
             [](const core::Cut& a, const core::Cut& b) { return a.stream < b.stream; });
         if (ascend) return {};
-        return Status::Corrupt("an answer to a takeover with its streams out of order");
+        return Status::Corrupt("a region's response to a failover has its streams out of order");
       }));
   return answer;
 }
@@ -169,7 +169,7 @@ std::string TakeoverView::NameOf(Incarnation incarnation) const {
 std::string TakeoverView::DescribeAttempt() const {
   CHECK(record.state.attempt.has_value(), "there is an attempt to describe");
   const TakeoverAttempt& attempt = *record.state.attempt;
-  return fmt::format("takeover of {} by {} (attempt {}), begun by {} at {}",
+  return fmt::format("failover of {} to {} (attempt {}), started by {} at {}",
                      NamesOf(*this, attempt.dead), NameOf(attempt.heir), attempt.id, record.by,
                      core::FormatTime(record.at.count()));
 }
@@ -192,11 +192,11 @@ std::vector<std::string> KeysOf(const TakeoverOrder& order) {
 Status CheckOrder(const TakeoverOrder& order, const TakeoverView& view) {
   if (order.dead.empty() || order.dead.size() > kDeadAtOnceMax) {
     return Status::BadRequest(
-        fmt::format("between 1 and {} regions are taken over at once", kDeadAtOnceMax));
+        fmt::format("a failover must cover between 1 and {} regions", kDeadAtOnceMax));
   }
   if (std::binary_search(order.dead.begin(), order.dead.end(), order.heir)) {
     return Status::BadRequest(
-        fmt::format("{} cannot be taken over by itself", view.NameOf(order.heir)));
+        fmt::format("{} cannot be failed over to itself", view.NameOf(order.heir)));
   }
   std::vector<Incarnation> all = order.dead;
   all.push_back(order.heir);
@@ -206,7 +206,7 @@ Status CheckOrder(const TakeoverOrder& order, const TakeoverView& view) {
       return Status::BadRequest(fmt::format("there is no region with incarnation {}", one.value()));
     }
     if (known->second.state == IncarnationState::kLive) continue;
-    return Status::Refused(fmt::format("{} is {} since {}", known->second.region,
+    return Status::Refused(fmt::format("{} has been {} since {}", known->second.region,
                                        StateName(known->second.state),
                                        core::FormatTime(known->second.since.count())));
   }
@@ -234,12 +234,13 @@ RecordChange::Decision BeginTakeover::Decide(const Rows& rows) {
   }
   if (record.state.attempt) {
     return Status::Refused(
-        fmt::format("there is one under way: {}; one at a time", view->DescribeAttempt()));
+        fmt::format("a failover is already in progress: {}; only one can run at a time",
+                    view->DescribeAttempt()));
   }
   if (Status bad = CheckOrder(order_, *view); !bad.ok()) return bad;
   if (record.state.committed.count() >= core::kTakeoversMax) {
     return Status::Refused(
-        fmt::format("a cluster has no more than {} takeovers", core::kTakeoversMax));
+        fmt::format("a cluster can have at most {} failovers", core::kTakeoversMax));
   }
   // Who is marked dead at the end has a record.
   std::vector<IncarnationRecord> dead;
@@ -321,10 +322,10 @@ RecordChange::Decision AdvanceTakeover::Decide(const Rows& rows) {
   if (!view->record.state.attempt) return std::monostate();
   // Its record was not read with the others, and it must answer, too.
   if (RevisionOf(rows, kIncarnationCounterKey) != known_counter_) {
-    return Status::Unavailable("another region was made known just now");
+    return Status::Unavailable("another region has just been registered");
   }
   if (const auto awaited = view->Awaited(); !awaited.empty()) {
-    return Status::Unavailable("it waits for " + NamesOf(*view, awaited));
+    return Status::Unavailable("the failover is waiting for " + NamesOf(*view, awaited));
   }
   TakeoverAttempt& attempt = *view->record.state.attempt;
   if (attempt.filling) return Commit(rows, std::move(*view));
@@ -343,10 +344,12 @@ RecordChange::Decision AdvanceTakeover::Commit(const Rows& rows, TakeoverView vi
   for (const Incarnation dead : state.attempt->dead) {
     if (rows.contains(LeaseKey(dead))) {
       return Status::Unavailable(fmt::format(
-          "{} still holds its lease, and accepts writes: it is waited for", view.NameOf(dead)));
+          "{} still holds its lease and accepts writes; the failover waits until the lease expires",
+          view.NameOf(dead)));
     }
     const auto row = rows.find(IncarnationKey(dead));
-    if (row == rows.end()) return Status::Corrupt("who is taken over has no record");
+    if (row == rows.end())
+      return Status::Corrupt("the failed region has no record in the coordination store");
     auto marked = MarkTerms(row->second, IncarnationState::kDead, now_);
     if (!marked.ok()) return marked.status();
     terms.insert(terms.end(), marked->begin(), marked->end());
@@ -371,7 +374,7 @@ RecordChange::Decision AbortTakeover::Decide(const Rows& rows) {
   if (!record.ok()) return record.status();
   if (!record->state.attempt || record->state.attempt->id != attempt_) {
     if (record->last_attempt == attempt_ && !record->aborted_by.empty()) return std::monostate();
-    return Status::Refused(fmt::format("attempt {} is not under way any more", attempt_));
+    return Status::Refused(fmt::format("attempt {} is no longer in progress", attempt_));
   }
   record->state.attempt.reset();
   record->aborted_by = by_.substr(0, kWhoBytesMax);

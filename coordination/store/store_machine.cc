@@ -65,7 +65,7 @@ Status ScanKind(const core::StoreView& view, std::string_view kind, const Each& 
 
 Status Gone(LeaseId lease) {
   return Status::Refused(
-      fmt::format("there is no lease {:x}: it ended, take a new one", lease.value()));
+      fmt::format("lease {:x} has expired or was revoked; acquire a new one", lease.value()));
 }
 
 }  // namespace
@@ -94,7 +94,7 @@ Status StoreMachine::Read(const core::StoreView& view, Instant now) {
   revision_ = head.revision;
   last_lease_ = head.last_lease;
   RETURN_IF_ERROR(ScanKind(view, "l", [&](std::string_view key, std::string_view value) -> Status {
-    if (key.size() != 8) return Status::Corrupt("a lease's key has another size");
+    if (key.size() != 8) return Status::Corrupt("a lease's key has the wrong size");
     ASSIGN_OR_RETURN(const auto ttl, DecodeTtl(value));
     leases_[LeaseId(NumberIn(key, 0))] = {ttl, now + ttl};
     return {};
@@ -109,7 +109,8 @@ Status StoreMachine::ReadRows(const core::StoreView& view) {
     Row& row = read.row;
     const bool leased = row.lease == LeaseId(0) || leases_.contains(row.lease);
     if (row.key != key || row.revision > revision_ || read.deleted || !leased) {
-      return Status::Corrupt(fmt::format("the row {} does not fit the rest of the store", row.key));
+      return Status::Corrupt(
+          fmt::format("the row {} is inconsistent with the rest of the store", row.key));
     }
     bytes_ += BytesOf(row);
     rows_.emplace(row.key, std::move(row));
@@ -122,8 +123,8 @@ Status StoreMachine::ReadChanges(const core::StoreView& view) {
     ASSIGN_OR_RETURN(Change change, DecodeChange(value));
     if (key.size() != 10 || Revision(NumberIn(key, 0)) != change.row.revision ||
         change.row.revision > revision_) {
-      return Status::Corrupt(
-          fmt::format("the change {} does not fit the rest of the store", change.row.revision));
+      return Status::Corrupt(fmt::format("the change {} is inconsistent with the rest of the store",
+                                         change.row.revision));
     }
     changes_bytes_ += BytesOf(change.row);
     changes_.push_back(std::move(change));
@@ -210,7 +211,8 @@ Status StoreMachine::CheckWrites(const CompareAndSet& set) const {
   }
   if (rows <= options_.rows_max && bytes <= options_.bytes_max) return {};
   return Status::Refused(
-      fmt::format("the coordination store is full: it has {} rows of {} bytes, and takes {} of {}",
+      fmt::format("the coordination store is full: it has {} rows and {} bytes, and its limits are "
+                  "{} rows and {} bytes",
                   rows_.size(), bytes_, options_.rows_max, options_.bytes_max));
 }
 
@@ -250,7 +252,8 @@ Answer StoreMachine::Run(Instant, const CompareAndSet& set, Output* output) {
 Answer StoreMachine::Run(Instant now, const GrantLease& grant, Output* output) {
   if (leases_.size() >= options_.leases_max) {
     return Status::Overloaded(
-        1000, fmt::format("there are {} leases: wait until some have ended", leases_.size()));
+        1000,
+        fmt::format("there are already {} leases; wait until some have expired", leases_.size()));
   }
   ++last_lease_;
   leases_[last_lease_] = {grant.ttl, now + grant.ttl};
@@ -354,7 +357,8 @@ void StoreMachine::RemoveLease(LeaseId id, Output* output) {
 
 void StoreMachine::Wait(Waiting waiting, Output* output) {
   if (waiting_.size() >= options_.waiting_max) {
-    return Tell(waiting.caller, Status::Overloaded(1000, "too many wait for changes"), output);
+    return Tell(waiting.caller,
+                Status::Overloaded(1000, "too many callers are waiting for changes"), output);
   }
   // All before is not of its prefix.
   waiting.watch.from = std::max(waiting.watch.from, revision_ + 1);
@@ -365,12 +369,12 @@ std::optional<Answer> StoreMachine::Run(Instant, const Watch& watch, Output*) co
   if (watch.from <= compacted_) {
     return Status::Trimmed(
         core::Seq(compacted_.value() + 1),
-        fmt::format("changes before revision {} are not kept: list again", compacted_ + 1));
+        fmt::format("changes before revision {} are no longer kept; list again", compacted_ + 1));
   }
   if (watch.from > revision_ + 1) {
     return Status::Refused(
-        fmt::format("revision {} was seen and the store is at {}: its directory was put back from "
-                    "an old copy",
+        fmt::format("revision {} was seen earlier, but the store is at {}: its directory was "
+                    "restored from an old copy",
                     watch.from - 1, revision_));
   }
   Changes found;

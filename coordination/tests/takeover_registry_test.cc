@@ -113,7 +113,7 @@ TEST_F(TakeoverRegistryTest, WhoCannotTakeOverIsRefused) {
   ASSERT_TRUE(Advance().ok()) << "nobody else is left to answer";
   const Status dead = Begin({kHk}, kCa, 2);
   EXPECT_EQ(dead.code(), Code::kRefused);
-  EXPECT_NE(dead.message().find("ca is dead since"), std::string::npos) << dead;
+  EXPECT_NE(dead.message().find("ca has been dead since"), std::string::npos) << dead;
 }
 
 TEST_F(TakeoverRegistryTest, OfTwoOperatorsOneWinsAndTheOtherHearsWho) {
@@ -138,7 +138,7 @@ TEST_F(TakeoverRegistryTest, OfTwoOperatorsOneWinsAndTheOtherHearsWho) {
   EXPECT_TRUE(Run(first).ok());
   const Status refused = Run(second);
   EXPECT_EQ(refused.code(), Code::kRefused);
-  EXPECT_NE(refused.message().find("of sh by hk (attempt 1), begun by ann@ops1 at 1970"),
+  EXPECT_NE(refused.message().find("of sh to hk (attempt 1), started by ann@ops1 at 1970"),
             std::string::npos)
       << refused;
 }

@@ -121,7 +121,7 @@ TEST_F(RegionTakeoversTest, TheRegionsThatLiveCarryOutWhatAnOperatorBegins) {
   const uint64_t attempt = Begin();
   const core::Status waits = Join("sh");
   EXPECT_EQ(waits.code(), Code::kUnavailable) << "its writers must not begin anew";
-  EXPECT_NE(waits.message().find("begun by ann@ops1"), std::string::npos) << waits;
+  EXPECT_NE(waits.message().find("started by ann@ops1"), std::string::npos) << waits;
   Part hk(context_, config_, "hk", Seq(5));
   Part ca(context_, config_, "ca", Seq(8));
   core::Poller poller;
