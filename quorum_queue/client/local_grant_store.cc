@@ -66,7 +66,8 @@ Result<Group> ReadGroup(wire::GrantGroup::Reader from) {
   const auto disks = from.getDisks();
   const auto endpoints = from.getEndpoints();
   if (disks.size() != 3 || endpoints.size() != 3) {
-    return Status::Corrupt("a group of it has not three disks and three endpoints");
+    return Status::Corrupt(
+        "one of its replica groups does not have three disks and three endpoints");
   }
   group.id = GroupId(from.getId());
   group.drained_at = from.getDrained();
@@ -104,9 +105,8 @@ Result<GrantRecord> ReadRecord(const std::string& file, bool* is_sealed) {
   });
   if (read.ok()) return record;
   return Status::Corrupt(
-      fmt::format("the grants in {} cannot be used: {}. An epoch given twice could lose data, so "
-                  "it is not guessed: "
-                  "restore the file as it was last",
+      fmt::format("the grants in {} cannot be used: {}. Issuing an epoch twice could lose data, so "
+                  "the next epoch is not guessed; restore the latest version of the file",
                   file, read.message()));
 }
 
@@ -162,10 +162,10 @@ Result<Grant> LocalGrantStore::Write(const Change& change) {
   Result<GrantRecord> changed = change(record_);
   if (!changed.ok()) return changed.status();
   if (record_.reserved_through != 0 && changed->counter > record_.reserved_through) {
-    return Status::Unavailable(fmt::format(
-        "{}: all writer epochs up to {} that the coordination store reserved are given: "
-        "start again when it answers",
-        file_, record_.reserved_through));
+    return Status::Unavailable(
+        fmt::format("{}: all writer epochs up to {} that the coordination store reserved are used; "
+                    "start again when it responds",
+                    file_, record_.reserved_through));
   }
   // After a failed write the file may hold this number, so it is spent. It may hold the change,
   // too, or not: whoever asked for it asks again.

@@ -114,8 +114,7 @@ core::Status QueueWriter::Driver::WaitUntilOpen() {
     missing += fmt::format(" {}/{}", slot.group, slot.slot);
   }
   return core::Status::NoQuorum(
-      "taking the stream over needs 2 of 3 replicas of each group; still waiting for "
-      "(group/slot):" +
+      "writer recovery needs 2 of 3 replicas of each group; still waiting for (group/slot):" +
       missing);
 }
 
@@ -131,8 +130,8 @@ void QueueWriter::Driver::Append(std::string payload, Done done) {
     }
     done = std::move(waiting.done);
   }
-  done(
-      core::Status::Overloaded(kRetryAfterMs, "too many appends wait for the replicas; try again"));
+  done(core::Status::Overloaded(kRetryAfterMs,
+                                "too many appends are waiting for the replicas; try again"));
 }
 
 void QueueWriter::Driver::Trim(Seq through) {
@@ -170,7 +169,8 @@ void QueueWriter::Driver::Run() {
   // Readers are given what was committed last once the replicas have news of it: they go out now,
   // not in a moment.
   Step(WriterTick{}, options_.writer.announce_after);
-  FailAll(core::Status::NoQuorum("the writer was closed before the entry was known as committed"));
+  FailAll(
+      core::Status::NoQuorum("the writer was closed before the entry was known to be committed"));
 }
 
 void QueueWriter::Driver::TakeFromCallers() {
@@ -219,8 +219,8 @@ void QueueWriter::Driver::Step(WriterEvent event, core::Duration ahead) {
       OnCommitted(committed->committed);
     } else if (std::holds_alternative<StoppedEffect>(effect)) {
       FailAll(
-          core::Status::Fenced("a newer writer of this stream exists; what became of the entry "
-                               "only the stream tells"));
+          core::Status::Fenced("a newer writer of this stream exists; read the stream to learn "
+                               "whether the entry was committed"));
     }
   }
 }
@@ -277,7 +277,7 @@ Result<Seq> QueueWriter::Append(std::string payload) {
                   [answer](Result<Seq> seq) { answer->set_value(std::move(seq)); });
   if (future.wait_for(driver_->options().append_within) != std::future_status::ready) {
     return core::Status::NoQuorum(
-        "no 2 of 3 replicas have answered in time; the entry may still be committed");
+        "2 of 3 replicas did not respond in time; the entry may still be committed");
   }
   return future.get();
 }

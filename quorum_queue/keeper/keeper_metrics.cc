@@ -26,34 +26,38 @@ KeeperMetrics::KeeperMetrics(prometheus::Registry& registry, const std::string& 
       lacking_bytes_(Gauges(registry, "under_replicated_bytes",
                             "Payload bytes of the entries that a replica lacks.")),
       held_nowhere_(
-          Gauges(registry, "held_nowhere", "Committed entries that no replica holds: an alarm.")
+          Gauges(registry, "held_nowhere",
+                 "Committed entries that no replica holds. Any value above 0 is an alarm.")
               .Add({{"region", region}})),
-      mended_entries_(Counters(registry, "mended_entries_total", "Entries filled in by the mender.")
-                          .Add({{"region", region}})),
+      mended_entries_(
+          Counters(registry, "mended_entries_total", "Entries copied to replicas by repair.")
+              .Add({{"region", region}})),
       mended_bytes_(
-          Counters(registry, "mended_bytes_total", "Payload bytes filled in by the mender.")
+          Counters(registry, "mended_bytes_total", "Payload bytes copied to replicas by repair.")
               .Add({{"region", region}})),
-      complete_(Gauges(registry, "looks_complete",
-                       "1 once every stream was looked at since the groups changed last.")
-                    .Add({{"region", region}})),
+      complete_(
+          Gauges(registry, "looks_complete",
+                 "1 once every stream has been checked since the replica groups last changed.")
+              .Add({{"region", region}})),
       recovering_(Gauges(registry, "recovering_replicas",
-                         "Replicas whose disk was replaced and that have not got everything.")
+                         "Replicas that are still refilling a replaced disk.")
                       .Add({{"region", region}})),
       restored_(Counters(registry, "restored_replicas_total",
                          "Replicas that were restored after a lost disk.")
                     .Add({{"region", region}})),
       waiting_(Gauges(registry, "waiting_replicas",
-                      "Replicas that answer and are not admitted, amnesiacs among them.")
+                      "Replicas that respond but are not admitted, including rolled-back replicas.")
                    .Add({{"region", region}})),
       given_up_(Counters(registry, "amnesiac_replicas_total",
-                         "Replicas whose directory was put back from an old copy, and given up.")
+                         "Replicas whose directory was restored from an old copy and discarded.")
                     .Add({{"region", region}})),
-      draining_(
-          Gauges(registry, "draining_groups", "Groups that take no entries and are to be retired.")
-              .Add({{"region", region}})),
-      not_drained_(Gauges(registry, "not_drained_entries",
-                          "Committed entries that have to leave the group that drains.")),
-      notes_(Counters(registry, "mender_notes_total", "Rare branches of the mender, by kind.")),
+      draining_(Gauges(registry, "draining_groups",
+                       "Replica groups that take no new entries and are to be retired.")
+                    .Add({{"region", region}})),
+      not_drained_(
+          Gauges(registry, "not_drained_entries",
+                 "Committed entries that still have to leave the draining replica group.")),
+      notes_(Counters(registry, "mender_notes_total", "Rare events during repair, by kind.")),
       region_(region) {}
 
 void KeeperMetrics::SetLacking(ReplicaSlot replica, uint64_t entries, uint64_t bytes) {

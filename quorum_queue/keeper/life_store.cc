@@ -48,7 +48,7 @@ Result<std::vector<DiskLife>> LocalLifeStore::Read() {
                                          root.getVersion(), kLivesVersion));
     }
     if (root.getIncarnation() != incarnation_.value()) {
-      return Status::Corrupt(fmt::format("it is of incarnation {}", root.getIncarnation()));
+      return Status::Corrupt(fmt::format("it belongs to incarnation {}", root.getIncarnation()));
     }
     if (root.getDisks().size() > 3 * kGroupsMax) return Status::Corrupt("it has too many disks");
     for (const auto one : root.getDisks()) {
@@ -61,11 +61,11 @@ Result<std::vector<DiskLife>> LocalLifeStore::Read() {
     return Status::Ok();
   });
   if (read.ok()) return lives;
-  return Status::Corrupt(fmt::format(
-      "{} cannot be used: {}. It tells a replica's directory from an old copy of it. If none was "
-      "put back from a backup since, move the file away: it is made anew from what the replicas "
-      "say",
-      file_, read.message()));
+  return Status::Corrupt(
+      fmt::format("{} cannot be used: {}. This file detects replica directories that are old "
+                  "copies. If no replica has been restored from a backup since it was written, "
+                  "move the file away, and it is recreated from what the replicas report",
+                  file_, read.message()));
 }
 
 Status LocalLifeStore::Write(const std::vector<DiskLife>& lives) {

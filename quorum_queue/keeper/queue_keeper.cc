@@ -313,10 +313,10 @@ void QueueKeeperOnThread::Tell(const AdmitterNote& note) {
                      {{"region", region_},
                       {"replica", replica},
                       {"disk", disk},
-                      {"why", "its directory was put back from an old copy"},
+                      {"why", "its directory was restored from an old copy"},
                       {"what_next",
-                       "once the two others of its group take part it gives the "
-                       "directory up, and is restored from them"}});
+                       "once the other two replicas of its group take part, it discards the "
+                       "directory and is restored from them"}});
       break;
     case AdmissionNote::kGivesUp:
       ++given_up_;
@@ -329,11 +329,11 @@ void QueueKeeperOnThread::Tell(const AdmitterNote& note) {
                       {"replica", replica},
                       {"disk", disk},
                       {"why",
-                       "the replica is ahead of what this region's directory remembers of "
-                       "it: that one was put back from an old copy"},
+                       "the replica is ahead of what this region's directory records about it, so "
+                       "the region's directory was restored from an old copy"},
                       {"what_to_do",
-                       "restore the region's directory as it was last; until then "
-                       "the replica is not admitted"}});
+                       "restore the latest version of the region's directory; until then the "
+                       "replica is not admitted"}});
       break;
   }
 }
@@ -500,7 +500,7 @@ void QueueKeeperOnThread::TellWaiting(const RestorerStatus& restoring) {
     core::LogWarn("restoration_waits", {{"region", region_},
                                         {"replica", NameOf(PlaceOf(groups_, restoring.replica))},
                                         {"waits_for", NameOf(PlaceOf(groups_, slot))},
-                                        {"why", "both others of the group must answer"}});
+                                        {"why", "both other replicas of the group must respond"}});
   }
 }
 

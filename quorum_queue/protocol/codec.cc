@@ -43,7 +43,7 @@ class RunReader {
     }
     if (BodyChecksum(run.body.view()) != run.checksum) {
       return Status::Corrupt(
-          fmt::format("checksum of the run from seq {} does not hold", run.first.value()));
+          fmt::format("the checksum of the run from seq {} is wrong", run.first.value()));
     }
     return run;
   }
@@ -185,11 +185,12 @@ Result<RecoverAnswer> ReadRecoverAnswer(wire::RecoverAnswer::Reader from, RunRea
   ASSIGN_OR_RETURN(answer.runs, bodies.All(from.getRuns(), false));
   if (answer.promised < answer.epoch || answer.promised < LastEpoch(answer.chain) ||
       answer.trimmed > answer.committed || answer.through < answer.from) {
-    return Status::BadRequest("a recover answer contradicts itself");
+    return Status::BadRequest("a recover response contradicts itself");
   }
   if (!answer.runs.empty() &&
       (answer.runs.front().first < answer.from || answer.runs.back().last() > answer.through)) {
-    return Status::BadRequest("runs of a recover answer are not what it says");
+    return Status::BadRequest(
+        "the runs of a recover response are outside the range that it declares");
   }
   return answer;
 }
@@ -206,12 +207,12 @@ Result<FenceAnswer> ReadFenceAnswer(wire::FenceAnswer::Reader from, RunReader& b
   ASSIGN_OR_RETURN(answer.after, ReadSeq(from.getAfter()));
   ASSIGN_OR_RETURN(answer.through, ReadSeq(from.getThrough()));
   if (!answer.runs.empty() && answer.runs.front().first <= answer.after) {
-    return Status::BadRequest("a page of a fence answer begins before it was asked to");
+    return Status::BadRequest("a page of a fence response begins before the requested position");
   }
   // So a writer that asks for page after page comes to an end.
   if (!answer.is_last_page() &&
       (answer.runs.empty() || answer.runs.back().last() != answer.through)) {
-    return Status::BadRequest("a page of a fence answer does not end where it says");
+    return Status::BadRequest("a page of a fence response does not end where it says");
   }
   return answer;
 }
@@ -269,7 +270,7 @@ Result<ReadAnswer> ReadReadAnswer(wire::ReadAnswer::Reader from, RunReader& bodi
   if (!answer.runs.empty() &&
       (answer.runs.front().first != answer.next || answer.runs.back().last() > answer.committed ||
        answer.next <= answer.trimmed)) {
-    return Status::BadRequest("runs of a read answer are not what it says");
+    return Status::BadRequest("the runs of a read response are outside the range that it declares");
   }
   return answer;
 }
@@ -354,12 +355,14 @@ Result<HoldingsAnswer> ReadHoldingsAnswer(wire::HoldingsAnswer::Reader from) {
   for (const auto one : from.getRuns()) {
     ASSIGN_OR_RETURN(const RunInfo run, ReadHeldRun(one));
     if (run.first < end || run.last() > answer.through) {
-      return Status::BadRequest("held runs are not what the answer says");
+      return Status::BadRequest(
+          "the held runs are out of order or outside the range that the response declares");
     }
     end = run.last() + 1;
     answer.runs.push_back(run);
   }
-  if (answer.through < answer.from) return Status::BadRequest("an answer about nothing");
+  if (answer.through < answer.from)
+    return Status::BadRequest("a response that covers no positions");
   return answer;
 }
 
@@ -422,7 +425,7 @@ Result<ReplicaAnswer> ReadAnswerOf(wire::Frame::Reader root, RunReader& bodies) 
     case wire::Frame::LIFE_ANSWER:
       return ReplicaAnswer(ReadLifeAnswer(root));
     default:
-      return Status::BadRequest("not an answer of a replica");
+      return Status::BadRequest("not a replica's response");
   }
 }
 

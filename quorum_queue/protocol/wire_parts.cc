@@ -15,13 +15,13 @@ Result<Seq> ReadSeq(uint64_t value) {
 Result<StreamId> ReadStream(uint64_t value) {
   if (value > UINT32_MAX) {
     return Status::BadRequest(
-        fmt::format("stream {:#x} is none: incarnation and shard are 16 bits each", value));
+        fmt::format("stream {:#x} is invalid: incarnation and shard are 16 bits each", value));
   }
   return StreamId::FromValue(value);
 }
 
 Result<WriterEpoch> ReadEpoch(uint64_t value) {
-  if (value == 0) return Status::BadRequest("writer epoch 0 is nobody's");
+  if (value == 0) return Status::BadRequest("writer epoch 0 is invalid");
   return WriterEpoch(value);
 }
 

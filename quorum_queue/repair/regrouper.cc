@@ -124,15 +124,16 @@ void Regrouper::Impl::Done(uint64_t ticket, Status status, GroupId group, bool c
 Status Regrouper::Impl::MayAdd(GroupId id, const Endpoints& given) const {
   if (Find(id) != nullptr) {
     return Status::BadRequest(
-        fmt::format("group {} is there, and its replicas are elsewhere", id.value()));
+        fmt::format("group {} already exists, with replicas at other endpoints", id.value()));
   }
   if (id != last_group + 1) {
-    return Status::BadRequest(fmt::format(
-        "the next group has number {}: numbers are not used again", last_group.value() + 1));
+    return Status::BadRequest(
+        fmt::format("the next group must have number {}, because numbers are never reused",
+                    last_group.value() + 1));
   }
   for (size_t slot = 0; slot < given.size(); ++slot) {
     if (given[slot].empty() || std::count(given.begin(), given.end(), given[slot]) > 1) {
-      return Status::BadRequest("a group has three replicas, each at an endpoint of its own");
+      return Status::BadRequest("a group needs three replicas, each at an endpoint of its own");
     }
     for (size_t i = 0; i < groups.size(); ++i) {
       if (std::find(endpoints[i].begin(), endpoints[i].end(), given[slot]) == endpoints[i].end()) {
@@ -187,9 +188,9 @@ void Regrouper::Impl::On(DrainGroupOrder& given) {
 
 void Regrouper::Impl::Begin(Order begun) {
   if (order) {
-    return Done(begun.ticket, Status::Overloaded(1000,
-                                                 "another change of the groups is under way; "
-                                                 "try again"));
+    return Done(
+        begun.ticket,
+        Status::Overloaded(1000, "another change of the replica groups is in progress; try again"));
   }
   begun.nonce = nonce++;
   begun.give_up_at = now + options.answer_within;
@@ -227,7 +228,7 @@ std::vector<std::string> Regrouper::Impl::Missing() const {
       if (!order->answers.contains(place)) silent.push_back(NumberText(place));
     }
     if (silent.size() < 2) continue;
-    missing.push_back(fmt::format("2 of 3 replicas of group {} (no answer from {})",
+    missing.push_back(fmt::format("2 of 3 replicas of group {} (no response from {})",
                                   group.id.value(), fmt::join(silent, ", ")));
   }
   for (uint8_t slot = 0; slot < 3 && order->add; ++slot) {
@@ -252,16 +253,14 @@ Status Regrouper::Impl::CheckNewcomers() const {
           options.incarnation.value(), options.cluster));
     }
     if (answer.recovering) {
-      return Status::BadRequest(fmt::format(
-          "the replica at {} was started with --replace: it waits to be restored; a new group "
-          "begins with --new",
-          at));
+      return Status::BadRequest(
+          fmt::format("the replica at {} was started with --replace and is waiting to be restored; "
+                      "start a new group's replicas with --new",
+                      at));
     }
     if (!answer.streams.empty()) {
-      return Status::BadRequest(
-          fmt::format("the replica at {} holds streams already: a new group begins with empty "
-                      "disks",
-                      at));
+      return Status::BadRequest(fmt::format(
+          "the replica at {} already holds streams; a new group needs empty disks", at));
     }
   }
   return {};
@@ -307,7 +306,7 @@ void Regrouper::Impl::On(RegrouperGroups& changed) {
   settled.clear();
   look.reset();
   look_at = now;
-  why_not = "it was not looked at yet";
+  why_not = "it has not been checked yet";
   if (!order || order->changing) return;
   order->answers.clear();  // of the groups as they were
   AskMembers();
@@ -398,7 +397,7 @@ std::string Regrouper::Impl::WithoutAnswer() const {
     if (!gathering.complete) numbers.push_back(NumberText(place));
   }
   if (numbers.empty()) return "";
-  return fmt::format(" (replica {} did not tell all it holds)", fmt::join(numbers, ", "));
+  return fmt::format(" (replica {} did not report all its entries)", fmt::join(numbers, ", "));
 }
 
 void Regrouper::Impl::Judge() {
@@ -490,8 +489,9 @@ std::map<GroupId, std::string> Regrouper::WhyNotRetired() const {
   const Group* next = impl_->Draining();
   for (const Group& group : impl_->groups) {
     if (group.state != GroupState::kDraining) continue;
-    reasons[group.id] =
-        &group == next ? impl_->why_not : fmt::format("group {} goes first", next->id.value());
+    reasons[group.id] = &group == next
+                            ? impl_->why_not
+                            : fmt::format("group {} must be retired first", next->id.value());
   }
   return reasons;
 }

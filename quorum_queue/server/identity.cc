@@ -99,8 +99,8 @@ Status CheckIdentity(const std::string& dir, const Identity& expected, const Ide
         "changed{}",
         dir, is, should,
         AreTwoLives(expected, found)
-            ? ". A region that was taken over goes on with no directory of its former life: "
-              "`homeport region rejoin` makes new ones"
+            ? ". A region that was failed over cannot use a directory of its former incarnation; "
+              "`homeport region rejoin` creates new ones"
             : ""));
   };
   if (found.cluster != expected.cluster) {
@@ -121,7 +121,7 @@ Status CheckIdentity(const std::string& dir, const Identity& expected, const Ide
   if (expected.disk != core::DiskId() && found.disk != expected.disk) {
     return refuse(
         fmt::format("disk {:016x}", found.disk.value()),
-        fmt::format("disk {:016x}, which is recorded for this place", expected.disk.value()));
+        fmt::format("disk {:016x}, which is recorded for this replica", expected.disk.value()));
   }
   return Status::Ok();
 }
@@ -205,25 +205,24 @@ Result<std::string> FormatForReplace(const std::string& dir, const Identity& exp
   if (core::Exists(FileOf(dir))) {
     const Result<Identity> read = ReadIdentity(dir);
     if (!read.ok()) {
-      return Status(
-          read.status().code(),
-          fmt::format("{}. So nobody can tell whose {} is, and nothing was changed. If it "
-                      "is this replica's, and nothing runs on it, move it away by hand; "
-                      "then start with --replace again",
-                      read.status().message(), dir));
+      return Status(read.status().code(),
+                    fmt::format("{}. So the owner of {} is unknown, and nothing was changed. If it "
+                                "is this replica's directory and no process uses it, move it away "
+                                "by hand; then start with --replace again",
+                                read.status().message(), dir));
     }
     const Identity& found = *read;
     RETURN_IF_ERROR(CheckIdentity(dir, expected, found));
     if (found.disk != give_up) {
       return fmt::format(
-          "{} is this replica's own, disk {:016x}{}: nothing was replaced. To give it up, and have "
-          "it restored from the other two, say --replace {:016x}",
+          "{} is this replica's own, disk {:016x}{}: nothing was replaced. To discard it and "
+          "restore it from the other two replicas, use --replace {:016x}",
           dir, found.disk.value(), found.recovering ? ", recovering" : "", found.disk.value());
     }
     // A replica that still runs on it would go on, and acknowledge what no start finds again.
     ASSIGN_OR_RETURN(lock, core::DirectoryLock::Take(dir));
     ASSIGN_OR_RETURN(const std::string aside, SetAside(dir, found.disk));
-    moved = fmt::format("; what was there is now {}", aside);
+    moved = fmt::format("; the previous contents are now in {}", aside);
   } else {
     RETURN_IF_ERROR(FinishSettingAside(dir));
   }

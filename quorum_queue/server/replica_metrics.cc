@@ -50,8 +50,8 @@ ReplicaMetrics::ReplicaMetrics(prometheus::Registry& registry, const Identity& i
                         "Messages refused because a newer writer exists.")),
       refused_full(AddCounter(registry, identity, "refused_full_total",
                               "Batches refused because the disk or the log is full.")),
-      ignored(
-          AddCounter(registry, identity, "ignored_total", "Well-formed requests without sense.")),
+      ignored(AddCounter(registry, identity, "ignored_total",
+                         "Requests that were well-formed but invalid.")),
       malformed(AddCounter(registry, identity, "malformed_total",
                            "Messages from the network that could not be decoded.")),
       corrupt_loads(
@@ -60,20 +60,22 @@ ReplicaMetrics::ReplicaMetrics(prometheus::Registry& registry, const Identity& i
                      "entries were not served.")),
       records_lost(AddCounter(registry, identity, "records_lost_total",
                               "Log records found unreadable: a flipped bit or a bad block.")),
-      entries_lost(AddCounter(registry, identity, "entries_lost_total",
-                              "Entries that were lost with them and have to be filled again.")),
-      fences_withheld(AddCounter(registry, identity, "fences_withheld_total",
-                                 "Fences not answered because uncommitted entries may have been "
-                                 "lost, those included by which a running writer looks, once a "
-                                 "second, for newer ones.")),
+      entries_lost(
+          AddCounter(registry, identity, "entries_lost_total",
+                     "Entries that were lost with unreadable records and must be repaired.")),
+      fences_withheld(AddCounter(
+          registry, identity, "fences_withheld_total",
+          "Fence requests left without a response because uncommitted entries may have been lost. "
+          "Includes those with which a running writer checks once a second for a newer writer.")),
       scrubbed_bytes(AddCounter(registry, identity, "scrubbed_bytes_total",
                                 "Log bytes read again to find damage.")),
       scrub_passes(AddCounter(registry, identity, "scrub_passes_total",
                               "Times that the whole log was read again.")),
       dropped_full(AddCounter(registry, identity, "dropped_full_total",
-                              "Messages dropped unanswered because the log was full.")),
-      answers_dropped(AddCounter(registry, identity, "answers_dropped_total",
-                                 "Answers whose receiver was gone or too slow.")),
+                              "Messages dropped without a response because the log was full.")),
+      answers_dropped(
+          AddCounter(registry, identity, "answers_dropped_total",
+                     "Responses dropped because the receiver had disconnected or was too slow.")),
       records(AddCounter(registry, identity, "log_records_total", "Records appended to the log.")),
       sync_seconds(AddHistogram(registry, identity, "sync_seconds",
                                 "Time to write a batch of records and fdatasync.",
@@ -83,17 +85,18 @@ ReplicaMetrics::ReplicaMetrics(prometheus::Registry& registry, const Identity& i
                                 {1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024})),
       log_bytes(AddGauge(registry, identity, "log_bytes", "Size of the log's segments in use.")),
       disk_free_bytes(AddGauge(registry, identity, "disk_free_bytes", "Free space of the disk.")),
-      full(AddGauge(registry, identity, "full", "1 while entries are refused for want of space.")),
+      full(AddGauge(registry, identity, "full", "1 while entries are refused for lack of space.")),
       recovering(AddGauge(registry, identity, "recovering",
-                          "1 while it replaces a lost disk and has not got everything.")),
+                          "1 while the replica is refilling a replaced disk.")),
       admitted(AddGauge(registry, identity, "admitted",
-                        "1 once the region's keeper knows that its directory is no old copy.")),
+                        "1 once the region's keeper has confirmed that the replica's directory is "
+                        "not an old copy.")),
       doubtful_streams(AddGauge(registry, identity, "doubtful_streams",
-                                "Streams of which no fence is answered, because uncommitted "
+                                "Streams whose fence requests get no response, because uncommitted "
                                 "entries may have been lost.")),
       scrub_last_pass(AddGauge(registry, identity, "scrub_last_pass_seconds",
-                               "When the whole log had last been read again, in Unix time; 0: "
-                               "not since the start.")) {}
+                               "Unix time at which the whole log was last read again to find "
+                               "damage, or 0 if that has not happened since the start.")) {}
 
 void ReplicaMetrics::Update(const ReplicaStats& stats) {
   RaiseTo(entries, stats.entries_stored);

@@ -184,11 +184,11 @@ Status ReplicaServerOnDisk::OpenLog() {
   if (!opened.ok()) return opened.status();
   log_ = std::move(opened).value();
   if (!replica_.knows_promises() || recovery_.IsBeheaded(log_->next())) {
-    return Status::Corrupt(fmt::format(
-        "{}; this replica may have forgotten a promise, and must not serve from this directory. "
-        "Keep it for the evidence, and start the replica on a new one with --replace: it is "
-        "restored from the other two",
-        recovery_.WhyUnknown()));
+    return Status::Corrupt(
+        fmt::format("{}; this replica may have forgotten a promise, and must not serve from this "
+                    "directory. Keep the directory as evidence, and start the replica on a new one "
+                    "with --replace to restore it from the other two replicas",
+                    recovery_.WhyUnknown()));
   }
   replica_.FinishReplay(log_->next());
   // It ended after it had everything and before it could say so.
@@ -442,8 +442,8 @@ void ReplicaServerOnDisk::CarryOut(ReplicaEffect effect) {
                     {"disk", fmt::format("{:016x}", identity_.disk.value())},
                     {"dir", options_.dir},
                     {"why",
-                     "its directory was put back from an old copy, and lacks what it had "
-                     "promised and stored since"}});
+                     "its directory was restored from an old copy, and lacks the promises and "
+                     "entries that it stored after that copy"}});
   }
 }
 

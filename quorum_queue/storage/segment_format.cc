@@ -57,14 +57,14 @@ RecordFrame FrameAt(std::string_view bytes, uint64_t offset) {
 const char* FrameFault(const SegmentHeader& segment, std::string_view file, uint64_t offset) {
   if (offset + kFrameBytes > file.size()) return "the segment ends there";
   RecordFrame frame = FrameAt(file, offset);
-  if (frame.position != segment.base + offset) return "no record stands there";
+  if (frame.position != segment.base + offset) return "there is no record at that offset";
   uint64_t room = file.size() - offset - kFrameBytes;
   if (frame.header_size > room || frame.body_size > room - frame.header_size) {
     return "the record's size does not fit the segment";
   }
   std::string_view bytes = file.substr(offset, kFrameBytes + frame.header_size);
   if (FrameChecksum(segment.log_id, bytes) != frame.checksum) {
-    return "the checksum of the record's frame and header does not hold";
+    return "the checksum of the record's frame and header is wrong";
   }
   return nullptr;
 }
@@ -93,7 +93,7 @@ Result<SegmentHeader> DecodeSegmentHeader(std::string_view bytes) {
     return Status::Corrupt("it does not begin with HPSEG001");
   }
   if (raw.checksum != ChecksumOf(raw)) {
-    return Status::Corrupt("the checksum of its header does not hold");
+    return Status::Corrupt("the checksum of its header is wrong");
   }
   if (raw.version != kSegmentVersion) {
     return Status::Corrupt(fmt::format("it has format {}; this program reads format {}",

@@ -172,8 +172,8 @@ class SegmentLogOnDisk final : public SegmentLog {
 
 void SegmentLogOnDisk::Fatal(const std::string& what, const std::string& path) {
   std::string reason = fmt::format(
-      "{} {} failed: {}; the state of the disk is unknown, so this process "
-      "ends. Look at the disk, then start it again",
+      "{} {} failed: {}; the state of the disk is unknown, so this process exits. Check the disk, "
+      "then restart the process",
       what, path, std::strerror(errno));
   if (options_.on_fatal) options_.on_fatal(reason);
   EndProcess(reason);
@@ -389,11 +389,11 @@ Status SegmentLogOnDisk::LoadFromDisk(Segment* from, uint64_t record, std::strin
   view.base += offset;
   if (const char* fault = FrameFault(view, bytes, 0)) return corrupt(fault);
   RecordFrame frame = FrameAt(bytes, 0);
-  if (frame.number != record) return corrupt("the record there has another number");
+  if (frame.number != record) return corrupt("the record there has an unexpected number");
   const std::string_view body_view =
       std::string_view(bytes).substr(kFrameBytes + frame.header_size, frame.body_size);
   if (XXH3_64bits(body_view.data(), body_view.size()) != frame.body_checksum) {
-    return corrupt("the checksum of the record's body does not hold");
+    return corrupt("the checksum of the record's body is wrong");
   }
   header->assign(bytes, kFrameBytes, frame.header_size);
   *body = SharedBytes(std::move(bytes)).Slice(kFrameBytes + frame.header_size, frame.body_size);

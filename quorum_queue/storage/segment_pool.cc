@@ -95,9 +95,8 @@ Result<SegmentFile> SegmentPool::Take(bool may_take_spare) {
     bool coming = busy_ || !released_.empty();
     if (!coming && !MayMake()) {
       return Status::Io(
-          fmt::format("the log in {} is at its limit of {} segments of {} KiB; it goes on when "
-                      "entries are trimmed "
-                      "or the limit is raised",
+          fmt::format("the log in {} is at its limit of {} segments of {} KiB; writes resume when "
+                      "entries are trimmed or the limit is raised",
                       options_.dir, options_.files_max, options_.segment_bytes >> 10));
     }
     if (!failure_.empty() && released_.empty()) return Status::Io(failure_);

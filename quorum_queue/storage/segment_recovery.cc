@@ -35,7 +35,7 @@ class File {
     if (fd < 0) return IoError("open", path);
     struct stat info;
     if (::fstat(fd, &info) != 0) {
-      Status failed = IoError("look at", path);
+      Status failed = IoError("check the size of", path);
       ::close(fd);
       return failed;
     }
@@ -199,7 +199,7 @@ Status Recovery::ListFiles() {
       continue;
     } else if (NumberInName(name, "free-")) {
       struct stat info;
-      if (::stat(path.c_str(), &info) != 0) return IoError("look at", path);
+      if (::stat(path.c_str(), &info) != 0) return IoError("check the size of", path);
       if (static_cast<uint64_t>(info.st_size) == *segment_bytes_) {
         log_.free_names.push_back(name);
       } else {
@@ -212,12 +212,12 @@ Status Recovery::ListFiles() {
   std::sort(numbers.begin(), numbers.end());
   // A new log has its mark before its first segment.
   if (first && (numbers.empty() ? *first > 1 : numbers.front() > *first)) {
-    return Corrupt(fmt::format("{}/{} is missing: it was not released, and was there", dir_,
+    return Corrupt(fmt::format("{}/{} is missing, although it existed and was never released", dir_,
                                SegmentName(*first)));
   }
   for (size_t i = 0; i < numbers.size(); i++) {
     if (i > 0 && numbers[i] != numbers[i - 1] + 1) {
-      return Corrupt(fmt::format("{}/{} is missing, and {} is there", dir_,
+      return Corrupt(fmt::format("{}/{} is missing, although {} exists", dir_,
                                  SegmentName(numbers[i - 1] + 1), SegmentName(numbers[i])));
     }
     RecoveredSegment segment;
@@ -302,7 +302,7 @@ Recovery::Fault Recovery::RecordFault(const SegmentHeader& header, uint64_t offs
   if (fault_ != nullptr) return Fault::kFrame;
   const char* body = bytes_.data() + offset + kFrameBytes + frame.header_size;
   if (XXH3_64bits(body, frame.body_size) == frame.body_checksum) return Fault::kNone;
-  fault_ = "the checksum of the record's body does not hold";
+  fault_ = "the checksum of the record's body is wrong";
   return Fault::kBody;
 }
 
@@ -357,17 +357,17 @@ Status Recovery::Walk(RecoveredSegment* segment, std::optional<uint64_t> next_fi
       }
       if (*synced_ <= position && unreadable_ > segment->end) {
         return Corrupt(
-            fmt::format("{} at offset {}: the disk cannot read what stands there or behind it, so "
-                        "nothing tells whether records were there",
+            fmt::format("{} at offset {}: the disk cannot read the data at or after this offset, "
+                        "so it is unknown whether records were there",
                         segment->path, segment->end));
       }
       if (*synced_ <= position) return Status::Ok();  // nothing, or a torn tail
     }
     const std::string sentence = fmt::format(
-        "{} at offset {}: {}, but record {} was on disk, as {}", segment->path, segment->end,
-        fault_, log_.next_record,
-        next_first ? fmt::format("the next segment says, which begins with record {}", *next_first)
-                   : "a later record says");
+        "{} at offset {}: {}, but record {} was on disk, according to {}", segment->path,
+        segment->end, fault_, log_.next_record,
+        next_first ? fmt::format("the next segment, which begins with record {}", *next_first)
+                   : "a later record");
     if (!replay_.bears_losses()) return Corrupt(sentence);
     if (fault == Fault::kBody) {
       const RecordNumber number(log_.next_record);
@@ -397,7 +397,7 @@ Status Recovery::PassOver(RecoveredSegment* segment, std::optional<uint64_t> nex
   }
   const uint64_t lost = number - log_.next_record;
   if (number == 0 || lost > (offset - segment->end) / kFrameBytes) {
-    return Corrupt(sentence + ", and no record is found again behind it");
+    return Corrupt(sentence + ", and no valid record follows it");
   }
   Damaged({segment->path, segment->end, RecordNumber(log_.next_record), RecordNumber(number - 1),
            false, sentence});

@@ -23,7 +23,7 @@ std::vector<Group>::iterator Find(GrantRecord* record, GroupId id) {
 
 Status Unknown(GroupId id) {
   return Status::BadRequest(
-      fmt::format("there is no group {}: it never was, or was removed", id.value()));
+      fmt::format("there is no group {}: it never existed, or was removed", id.value()));
 }
 
 bool HasDisk(const GrantRecord& record, DiskId disk) {
@@ -33,10 +33,10 @@ bool HasDisk(const GrantRecord& record, DiskId disk) {
 }
 
 Status CheckNewDisk(const GrantRecord& record, DiskId disk) {
-  if (disk == DiskId(0)) return Status::BadRequest("disk id 0 is no disk's");
+  if (disk == DiskId(0)) return Status::BadRequest("disk id 0 is invalid");
   if (HasDisk(record, disk)) {
-    return Status::BadRequest(
-        fmt::format("disk {:016x} has a place already: one disk holds one copy", disk.value()));
+    return Status::BadRequest(fmt::format(
+        "disk {:016x} is already in a group, and one disk holds only one copy", disk.value()));
   }
   return Status::Ok();
 }
@@ -56,15 +56,16 @@ Result<GrantRecord> WithGroup(GrantRecord record, Group group) {
   }
   if (record.last_group >= GroupId(core::kGroupNumberMax)) {
     return Status::BadRequest(
-        fmt::format("a region may have {} groups in its life, and this one "
-                    "had them",
+        fmt::format("an incarnation of a region may have {} replica groups in total, and this one "
+                    "has used them all",
                     core::kGroupNumberMax));
   }
   for (size_t slot = 0; slot < group.disks.size(); ++slot) {
     RETURN_IF_ERROR(CheckNewDisk(record, group.disks[slot]));
     if (std::count(group.disks.begin(), group.disks.end(), group.disks[slot]) > 1) {
       return Status::BadRequest(
-          fmt::format("disk {:016x} is given twice: a group has three", group.disks[slot].value()));
+          fmt::format("disk {:016x} is given twice; a group needs three different disks",
+                      group.disks[slot].value()));
     }
   }
   record = NextGrant(std::move(record));
@@ -98,7 +99,7 @@ Result<GrantRecord> WithoutGroup(GrantRecord record, GroupId id, const std::vect
     return Status::BadRequest(fmt::format("group {} is active: drain it first", id.value()));
   }
   if (record.groups != seen) {
-    return Status::BadRequest("the groups have changed meanwhile: look again");
+    return Status::BadRequest("the replica groups have changed in the meantime; read them again");
   }
   record.groups.erase(group);
   return NextGrant(std::move(record));
@@ -108,7 +109,8 @@ Result<GrantRecord> WithDisk(GrantRecord record, GroupId id, size_t slot, DiskId
   const auto group = Find(&record, id);
   if (group == record.groups.end()) return Unknown(id);
   if (slot >= group->disks.size()) {
-    return Status::BadRequest(fmt::format("a group has three slots; given: {}", slot));
+    return Status::BadRequest(
+        fmt::format("a group has three slots, so slot {} does not exist", slot));
   }
   RETURN_IF_ERROR(CheckNewDisk(record, disk));
   group->disks[slot] = disk;

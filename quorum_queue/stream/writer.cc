@@ -449,10 +449,10 @@ Writer::~Writer() = default;
 Result<Seq> Writer::Submit(std::string payload) {
   Impl& w = *impl_;
   if (w.phase == WriterPhase::kStopped) {
-    return Status::Fenced("a newer writer of this stream exists; ask it");
+    return Status::Fenced("a newer writer of this stream exists; send the entry to that writer");
   }
   if (w.phase != WriterPhase::kActive) {
-    return Status::Unavailable("the writer is still taking over; try again");
+    return Status::Unavailable("writer recovery is still in progress; try again");
   }
   if (payload.size() > w.options.entry_bytes_max) {
     return Status::TooLarge(w.options.entry_bytes_max, "the entry is too large for the stream");

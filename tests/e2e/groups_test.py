@@ -146,7 +146,8 @@ def story(cluster, processes):
         for replica in (1, 2):
             processes.kill("replica", replica)
         sender.flows("messages flow though two replicas of group 1 are dead")
-        refused(cluster, UNAVAILABLE, "group 1 (no answer from 1, 2)", "drain", "--region", "sh", "--group", "1")
+        refused(cluster, UNAVAILABLE, "group 1 (no response from 1, 2)", "drain", "--region", "sh",
+                "--group", "1")
         for replica in (1, 2):
             processes.start("replica", replica)
         drain_group_1(cluster, processes, sender)

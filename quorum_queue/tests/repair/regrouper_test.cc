@@ -251,7 +251,7 @@ TEST_F(RegrouperTest, ChangesNothingWhileAGroupHasNoQuorum) {
   At(2, 0).up = At(2, 2).up = false;
   for (const OrderDone& done : {Add(), Drain(1)}) {
     EXPECT_EQ(done.status.code(), Code::kUnavailable);
-    EXPECT_NE(done.status.message().find("group 2 (no answer from 4, 6)"), std::string::npos)
+    EXPECT_NE(done.status.message().find("group 2 (no response from 4, 6)"), std::string::npos)
         << done.status;
   }
   At(2, 2).disk = DiskId(5);  // another disk does not count
@@ -267,7 +267,7 @@ TEST_F(RegrouperTest, AMemberThatIsNotAdmittedIsNoneThatAnswers) {
   At(1, 1).admitted = false;
   const OrderDone done = Drain(1);
   EXPECT_EQ(done.status.code(), Code::kUnavailable);
-  EXPECT_NE(done.status.message().find("group 1 (no answer from 1, 2)"), std::string::npos)
+  EXPECT_NE(done.status.message().find("group 1 (no response from 1, 2)"), std::string::npos)
       << done.status;
   At(1, 1).admitted = true;
   EXPECT_TRUE(Drain(1).changed);
@@ -408,7 +408,7 @@ TEST_F(RegrouperTest, NamesWhoDidNotTellAllItHolds) {
   Hold(2, 0, 7);
   At(2, 1).up = At(2, 2).up = false;
   Pass(seconds(20));
-  EXPECT_NE(WhyNot(1).find("replica 5, 6 did not tell"), std::string::npos) << WhyNot(1);
+  EXPECT_NE(WhyNot(1).find("replica 5, 6 did not report"), std::string::npos) << WhyNot(1);
 }
 
 TEST_F(RegrouperTest, AWriterWithTheGrantOfTheDrainKnows) {
@@ -467,7 +467,7 @@ TEST_F(RegrouperTest, OneGroupGoesAfterTheOther) {
   TellGroups();
   ASSERT_TRUE(Drain(1).changed);
   ASSERT_TRUE(Drain(2).changed);
-  EXPECT_NE(WhyNot(2).find("group 1 goes first"), std::string::npos) << WhyNot(2);
+  EXPECT_NE(WhyNot(2).find("group 1 must be retired first"), std::string::npos) << WhyNot(2);
   Open(kTestStream, kWriter, 3);
   for (uint8_t slot = 0; slot < 2; ++slot) Hold(3, slot, 3);
   Pass(seconds(10));

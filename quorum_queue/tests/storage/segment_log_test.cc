@@ -375,7 +375,7 @@ TEST(SegmentLogTest, NextSegmentProvesThatTheLastRecordsOfTheOneBeforeWereOnDisk
   WriteBytes(First(dir.path()), bytes);
   Status opened = log.Open();
   EXPECT_EQ(opened.code(), Code::kCorrupt);
-  EXPECT_NE(opened.message().find("but record 2 was on disk, as the next segment says"),
+  EXPECT_NE(opened.message().find("but record 2 was on disk, according to the next segment"),
             std::string::npos)
       << opened;
 }
