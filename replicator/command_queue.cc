@@ -64,13 +64,13 @@ void CommandQueue::AnswerExpired(Instant now, const std::optional<WriteStall>& s
     out->Refuse(
         evaluated_[expired_++].ticket,
         Expired(stall,
-                "the outcome is unknown until a retry with the same client message id tells"));
+                "the outcome is unknown; retry with the same client message id to find out"));
   }
   if (expired_ < evaluated_.size()) return;
   while (!queued_.empty() && queued_.front().deadline <= now) {
     out->Refuse(
         queued_.front().ticket,
-        Expired(stall, "this command waited for earlier ones and was not begun; try again"));
+        Expired(stall, "this command waited for earlier ones and was not started; try again"));
     queued_.pop_front();
   }
 }
@@ -84,13 +84,14 @@ std::optional<Instant> CommandQueue::NextDeadline() const {
 void CommandQueue::Stop(const std::string& why, Outbox* out) {
   for (size_t i = expired_; i < evaluated_.size(); ++i) {
     out->Refuse(evaluated_[i].ticket,
-                Status::Unavailable("the region stops; whether this was done is unknown until a "
+                Status::Unavailable("the region is stopping, and the outcome is unknown until you "
                                     "retry with the same client message id: " +
                                     why));
   }
   for (const Queued& queued : queued_) {
     out->Refuse(queued.ticket,
-                Status::Unavailable("the region stops, and this was not begun; try again: " + why));
+                Status::Unavailable(
+                    "the region is stopping, and this command was not started; try again: " + why));
   }
   evaluated_.clear();
   expired_ = 0;

@@ -33,7 +33,8 @@ constexpr uint64_t kReplayBytesPerStream = 64 << 10;
 constexpr uint64_t kSessionsPerShardPrimary = uint64_t{1} << 42;
 
 constexpr const char* kLacksRelay =
-    "it began with a snapshot, and its relay log still gets the entries that others may lack";
+    "the region bootstrapped from a snapshot, and its relay log is still fetching entries that "
+    "other regions may lack";
 
 std::vector<StreamId> StreamsOf(const RegionOptions& options) {
   std::vector<StreamId> streams;
@@ -588,8 +589,9 @@ Region::~Region() = default;
 void Region::Step(Instant now, RegionEvent event, std::vector<RegionEffect>* effects) {
   if (impl_->stopped) {
     if (auto* execute = std::get_if<Execute>(&event)) {
-      effects->push_back(Done{execute->ticket,
-                              {core::Status::Unavailable("the region stops"), {}, {}, false, {}}});
+      effects->push_back(
+          Done{execute->ticket,
+               {core::Status::Unavailable("the region is stopping"), {}, {}, false, {}}});
     }
     return;
   }

@@ -93,10 +93,11 @@ void ShardPrimary::StepWriter(Instant now, qq::WriterEvent event, Outbox* out) {
       if (!options_.is_member) {
         out->Warn("fenced", fmt::format("stream={} by={}", stream(), stopped->by));
       }
-      Lose(fmt::format("stream {} was fenced with writer epoch {}: a replica's disk was replaced "
-                       "(start this daemon again), or another daemon of this region runs",
-                       stream(), stopped->by),
-           out);
+      Lose(
+          fmt::format("stream {} was fenced with writer epoch {}: either a replica's disk was "
+                      "replaced (restart this daemon), or another daemon of this region is running",
+                      stream(), stopped->by),
+          out);
     }
   }
   ApplyCommitted(now, out);
@@ -137,10 +138,10 @@ void ShardPrimary::Opened(Instant now, Seq open, Outbox* out) {
   if (evaluator_ != nullptr) return Reopened(open, out);
   if (applied_at_start_ >= open) {
     // What is applied was committed, and a takeover finds all that was committed.
-    out->Stop(
-        fmt::format("the store has applied stream {} up to entry {}, but its replicas hold "
-                    "only {}: they lost committed entries, or the store is not theirs",
-                    stream(), applied_at_start_, open));
+    out->Stop(fmt::format(
+        "the row store has applied stream {} up to entry {}, but its replicas hold only {}: they "
+        "lost committed entries, or the row store does not belong to them",
+        stream(), applied_at_start_, open));
     return;
   }
   CatchUp(now, out);
@@ -149,8 +150,8 @@ void ShardPrimary::Opened(Instant now, Seq open, Outbox* out) {
 // With nothing under way the writer before had committed all that it sent.
 void ShardPrimary::Reopened(Seq open, Outbox* out) {
   if (open != applier_.applied() + 1) {
-    Lose(fmt::format("stream {} was opened again at entry {} after entry {}: another process has "
-                     "taken over in between",
+    Lose(fmt::format("stream {} was opened again at entry {} after entry {}: another process "
+                     "became its writer in between",
                      stream(), open, applier_.applied()),
          out);
     return;
@@ -240,8 +241,8 @@ void ShardPrimary::CatchUp(Instant now, Outbox* out) {
   }
   if (!open_.has_value() || applier_.applied() < *open_) return;
   if (applier_.applied() > *open_ || !catch_up_.empty()) {
-    Lose(fmt::format("stream {} goes on after this process opened it at entry {}: another "
-                     "process has taken over",
+    Lose(fmt::format("stream {} has new entries after this process opened it at entry {}: another "
+                     "process has become its writer",
                      stream(), *open_),
          out);
     return;
@@ -760,31 +761,30 @@ std::optional<Instant> ShardPrimary::NextDeadline() const {
 }
 
 std::string ShardPrimary::WhyNot() const {
-  if (stopped_) return "the region stops";
-  if (!applier_.store_error().empty()) return "its store refuses writes; is the disk full?";
+  if (stopped_) return "the region is stopping";
+  if (!applier_.store_error().empty()) return "its row store refuses writes; is the disk full?";
   if (trimmed_.has_value()) {
     return fmt::format(
-        "its stream begins at entry {} and the store ends at {}: it needs a bootstrap", *trimmed_,
-        applier_.applied());
+        "its stream begins at entry {} but the row store ends at {}, so it needs a bootstrap",
+        *trimmed_, applier_.applied());
   }
   if (writer_ == nullptr) return "it has no primary";
   const qq::WriterStatus writer = writer_->Status();
   if (!open_.has_value()) {
-    std::string why = "it takes over its stream";
+    std::string why = "it is recovering its stream";
     if (!writer.waiting_for.empty()) {
-      why += fmt::format(" and waits for replica {}", JoinReplicas(WaitingFor(writer)));
+      why += fmt::format(" and waiting for replica {}", JoinReplicas(WaitingFor(writer)));
     }
     if (writer.refused_full) why += "; a replica's disk is full";
     return why;
   }
   if (!awaited_.has_value()) {
-    return fmt::format("it replays its stream: entry {} of {}", applier_.applied(), *open_);
+    return fmt::format("it is replaying its stream: entry {} of {}", applier_.applied(), *open_);
   }
-  if (awaited_->empty()) return may_serve_ ? "it starts" : "it replays its relay stream";
+  if (awaited_->empty()) return may_serve_ ? "it is starting" : "it is replaying its relay stream";
   const Awaited& awaited = awaited_->front();
   return fmt::format(
-      "it waits until entry {} of stream {} is replayed here, which it used before a "
-      "crash",
+      "it is waiting for entry {} of stream {}, which it used before a crash, to be replayed here",
       awaited.seq, awaited.stream);
 }
 
@@ -800,8 +800,8 @@ std::optional<WriteStall> ShardPrimary::Stall() const {
     std::vector<uint8_t> silent;
     silent.reserve(writer.silent.size());
     for (const qq::ReplicaSlot& slot : writer.silent) silent.push_back(replicas_.NumberOf(slot));
-    return WriteStall{Cause::kNoQuorum,
-                      fmt::format("replicas {} do not answer the region", JoinReplicas(silent))};
+    return WriteStall{Cause::kNoQuorum, fmt::format("replicas {} do not respond to the region",
+                                                    JoinReplicas(silent))};
   }
   const bool is_opening = !open_.has_value();
   if (writer.refused_full && (commit_is_overdue_ || is_opening)) {
@@ -811,7 +811,7 @@ std::optional<WriteStall> ShardPrimary::Stall() const {
   }
   if (!commit_is_overdue_) return std::nullopt;
   return WriteStall{Cause::kNoQuorum,
-                    fmt::format("replicas {} have not stored an entry for seconds",
+                    fmt::format("replicas {} have not stored an entry for several seconds",
                                 JoinReplicas(WaitingFor(writer)))};
 }
 

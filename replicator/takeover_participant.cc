@@ -93,11 +93,11 @@ bool TakeoverParticipant::Learn(const Takeover& takeover, Outbox* out) {
     replayer->Stop();
     if (replayer->applied() == takeover.CutOf(stream)) continue;
     const bool beyond = replayer->applied() > takeover.CutOf(stream);
-    out->Stop(fmt::format(
-        "takeover {} counts entries of stream {} up to {}, and this region has applied {} {}: its "
-        "store is not the one that took part; it needs a bootstrap",
-        takeover.number, stream, takeover.CutOf(stream), beyond ? "more, up to" : "only",
-        replayer->applied()));
+    out->Stop(
+        fmt::format("failover {} cuts stream {} at entry {}, but this region has applied {} {}: "
+                    "its row store is not the one that took part, so it needs a bootstrap",
+                    takeover.number, stream, takeover.CutOf(stream),
+                    beyond ? "more, up to" : "only", replayer->applied()));
     return false;
   }
   if (!written) return false;
@@ -111,8 +111,8 @@ bool TakeoverParticipant::Learn(const Takeover& takeover, Outbox* out) {
 
 void TakeoverParticipant::StopForGood(const Takeover& takeover, Outbox* out) {
   out->Stop(fmt::format(
-      "this region, incarnation {}, was declared dead by takeover {}, and incarnation {} goes on "
-      "for it: it stops for good; its machines come back as a new region",
+      "this region, incarnation {}, was declared dead by failover {}, and its successor is "
+      "incarnation {}; it stops permanently, and its machines can rejoin as a new incarnation",
       self_, takeover.number, takeover.heir));
 }
 
@@ -280,16 +280,18 @@ TakeoverStatus TakeoverParticipant::Status() const {
     case Phase::kTelling:
       break;
     case Phase::kDraining:
-      status.waits_for = CanBeCompleted()
-                             ? "what the replicas of the dead still give"
-                             : "entries that its snapshot held, and only the dead may have";
+      status.waits_for =
+          CanBeCompleted()
+              ? "the entries that the failed regions' replicas still serve"
+              : "entries that its snapshot covered and that only the failed regions may have";
       break;
     case Phase::kSettling:
-      status.waits_for = status.missing.empty() ? "what it has received to be applied"
-                                                : "entries that other regions have of the dead";
+      status.waits_for = status.missing.empty()
+                             ? "the received entries to be applied"
+                             : "the failed regions' entries that other regions have";
       break;
     case Phase::kFlushing:
-      status.waits_for = "its store to be on disk";
+      status.waits_for = "its row store to be flushed to disk";
       break;
   }
   return status;

@@ -100,9 +100,9 @@ void NodeFailover::AddTo(TakeoverStatus* status) const {
   if (!IsFrozen(*attempt)) {
     status->waits_for = "every shard's primary to stop pulling from the failed regions";
   } else if (!status->missing.empty()) {
-    status->waits_for = "entries that other regions have of the failed regions";
+    status->waits_for = "the failed regions' entries that other regions have";
   } else if (!IsSettled(*attempt)) {
-    status->waits_for = "what it has received to be applied";
+    status->waits_for = "the received entries to be applied";
   }
 }
 

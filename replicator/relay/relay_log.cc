@@ -58,14 +58,10 @@ uint64_t CountThatFits(const qq::EntryRun& run, uint64_t record_bytes_max) {
 Status Damaged(const std::string& dir, const std::string& what) {
   return Status::Corrupt(
       fmt::format("the relay log in {0} is damaged: {1}. It is this region's copy of the other "
-                  "regions' entries. "
-                  "Stop the region, remove {0} and start again: what the store has not applied is "
-                  "pulled again from "
-                  "the other regions, over the wide-area network. What that costs: until it is "
-                  "there, shards that had "
-                  "consumed it do not serve, and entries that a region now lost for good had sent "
-                  "only to this one are "
-                  "gone",
+                  "regions' entries. Stop the region, remove {0} and start it again: the entries "
+                  "that the row store has not applied are then pulled again over the wide-area "
+                  "network. Until they arrive, shards that had consumed them do not serve. Entries "
+                  "that a permanently lost region had sent only to this region are lost",
                   dir, what));
 }
 
@@ -203,7 +199,7 @@ Status RelayLogOnDisk::Replay(qq::RecordNumber record, std::string_view header,
   if (!decoded.ok()) return decoded.status();
   const auto* relay = std::get_if<qq::Relay>(&*decoded);
   if (relay == nullptr || relay->run.empty()) {
-    return Status::Corrupt(fmt::format("record {} is of no relay log", record));
+    return Status::Corrupt(fmt::format("record {} is not a relay log record", record));
   }
   const qq::EntryRun& run = relay->run;
   indexes_[relay->stream].Put({run.first, run.count(), run.epoch, record, run.first, 0, 0});
@@ -351,8 +347,9 @@ Result<qq::EntryRun> RelayLogOnDisk::LoadNow(const LoadRequest& request) {
     Result<qq::EntryRun> whole = qq::RunOfRecord(header, std::move(bytes));
     if (!whole.ok()) return Damaged(dir_, whole.status().message());
     if (whole->first > location.first || whole->last() < location.last()) {
-      return Damaged(dir_, fmt::format("record {} has other entries of stream {} than at the start",
-                                       location.record, stream));
+      return Damaged(
+          dir_, fmt::format("record {} holds different entries of stream {} than it did at startup",
+                            location.record, stream));
     }
     const qq::EntryRun part = qq::SliceRun(*whole, location.first, location.count);
     if (loaded.empty()) {

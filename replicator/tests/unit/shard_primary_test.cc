@@ -45,7 +45,7 @@ TEST(ShardPrimaryTest, RefusesCommandsUntilItServes) {
   bench.Start();
   const Ticket early = bench.Execute(core::NewUin{});
   EXPECT_EQ(bench.ResultOf(early)->status.code(), Code::kUnavailable);
-  EXPECT_NE(bench.ResultOf(early)->status.message().find("waits for replica"), std::string::npos);
+  EXPECT_NE(bench.ResultOf(early)->status.message().find("waiting for replica"), std::string::npos);
   bench.StartReady();
   const Ticket late = bench.Execute(core::NewUin{});
   bench.Commit();
@@ -103,7 +103,7 @@ TEST(ShardPrimaryTest, StopsWhenAnotherProcessTookOver) {
   EXPECT_EQ(bench.ResultOf(in_flight)->status.code(), Code::kUnavailable);
   EXPECT_NE(bench.ResultOf(in_flight)->status.message().find("unknown"), std::string::npos);
   EXPECT_EQ(bench.ResultOf(queued)->status.code(), Code::kUnavailable);
-  EXPECT_NE(bench.ResultOf(queued)->status.message().find("not begun"), std::string::npos);
+  EXPECT_NE(bench.ResultOf(queued)->status.message().find("not started"), std::string::npos);
   EXPECT_EQ(bench.notes.count("fenced"), 1u);
   EXPECT_FALSE(bench.shard->NextDeadline().has_value());
 }
@@ -362,7 +362,7 @@ TEST(ShardPrimaryTest, ATimedOutCommandThatWasNotBegunIsDropped) {
   bench.Pass(seconds(6));
   EXPECT_EQ(bench.ResultOf(first)->status.code(), Code::kNoQuorum);
   EXPECT_EQ(bench.ResultOf(second)->status.code(), Code::kNoQuorum);
-  EXPECT_NE(bench.ResultOf(second)->status.message().find("not begun"), std::string::npos);
+  EXPECT_NE(bench.ResultOf(second)->status.message().find("not started"), std::string::npos);
   EXPECT_EQ(bench.shard->Status().commands_queued, 0u);
   const uint64_t evaluated = bench.stats.commands;
   for (int n = 0; n < 5; ++n) bench.Commit();

@@ -46,7 +46,7 @@ TEST_F(RegionStallTest, AnIdleRegionNoticesThatItHasNoQuorum) {
   world_.RunFor(seconds(6));
   const WriteStall stall = Stall().value_or(WriteStall{});
   EXPECT_EQ(stall.cause, WriteStall::Cause::kNoQuorum);
-  EXPECT_EQ(stall.detail, "replicas 2, 3 do not answer the region");
+  EXPECT_EQ(stall.detail, "replicas 2, 3 do not respond to the region");
   const core::Status refused = TryToWrite();
   EXPECT_EQ(refused.code(), core::Code::kNoQuorum);
   EXPECT_NE(refused.message().find(stall.detail), std::string::npos) << refused;

@@ -116,7 +116,7 @@ TEST_F(RegionTakeoversTest, ARegionThatWasDeclaredDeadStopsForGood) {
   for (const size_t other : {1, 2}) world_.SetCut(0, other, false);
   ASSERT_TRUE(world_.RunUntil([&] { return !world_.Runs(0); }, seconds(30)));
   ASSERT_FALSE(world_.stops().empty());
-  EXPECT_NE(world_.stops().back().find("declared dead by takeover 1"), std::string::npos);
+  EXPECT_NE(world_.stops().back().find("declared dead by failover 1"), std::string::npos);
   ASSERT_TRUE(world_.RunToRest(seconds(30)));
   EXPECT_EQ(InboxOf(1, alice), 0u) << "beyond the cut";
 }

@@ -31,10 +31,10 @@ TEST(RegionTest, RefusesCommandsBeforeItServesAndSaysWhatItWaitsFor) {
   world.Try(0, core::NewUin{}, [&](const core::CommandResult& r) { result = r; });
   ASSERT_TRUE(result.has_value());
   EXPECT_EQ(result->status.code(), Code::kUnavailable);
-  EXPECT_NE(result->status.message().find("waits for replica 1, 2"), std::string::npos)
+  EXPECT_NE(result->status.message().find("waiting for replica 1, 2"), std::string::npos)
       << result->status;
   const RegionStatus status = world.region(0).Status();
-  EXPECT_NE(status.shards[0].why_not.find("waits for replica 1, 2"), std::string::npos);
+  EXPECT_NE(status.shards[0].why_not.find("waiting for replica 1, 2"), std::string::npos);
 }
 
 TEST(RegionTest, AnAnsweredAccountIsInTheStoreAlready) {
@@ -214,8 +214,7 @@ TEST(RegionTest, AnswersNoQuorumWhenTwoReplicasAreDownAndTheRetryTells) {
   world.RunFor(seconds(10));
   ASSERT_EQ(answers.size(), 1u);
   EXPECT_EQ(answers[0].status.code(), Code::kNoQuorum);
-  EXPECT_NE(answers[0].status.message().find("the outcome is unknown until a retry"),
-            std::string::npos);
+  EXPECT_NE(answers[0].status.message().find("the outcome is unknown; retry"), std::string::npos);
   world.StartReplica(0, 0);
   world.StartReplica(0, 1);
   const core::CommandResult retried = world.Must(0, send);
