@@ -75,10 +75,10 @@ Result<Mark> ReadMark(const std::string& dir) {
   const int fields = std::sscanf(text.c_str(), "%15s %31s %llx", phase, from, &snapshot);
   const auto* const name = std::find(std::begin(kPhaseNames), std::end(kPhaseNames), phase);
   if (fields < 2 || name == std::end(kPhaseNames)) {
-    return Status::Corrupt(fmt::format(
-        "{} cannot be read; for a region that has no users, remove {}/store and write into the "
-        "file: asked REGION",
-        MarkFile(dir), dir));
+    return Status::Corrupt(
+        fmt::format("{} cannot be read; if the region has no users, remove {}/store and write this "
+                    "line into the file: asked REGION",
+                    MarkFile(dir), dir));
   }
   return Mark{static_cast<Phase>(name - std::begin(kPhaseNames)), from, snapshot};
 }
@@ -228,8 +228,8 @@ Status Bootstrapper::AwaitMembership() {
     }
     if (waits_for.empty()) return {};
     progress_.Tell(
-        fmt::format("waits until {} {} this region: a daemon learns of {} when it is "
-                    "started again with it in its cluster.toml",
+        fmt::format("waiting until {} {} this region; a daemon learns of {} when it is restarted "
+                    "with that region in its cluster.toml",
                     waits_for, left == 1 ? "knows" : "know", region_.name));
     if (!Pause(kAskedEvery)) return Stopped();
   }
@@ -259,9 +259,9 @@ Status Bootstrapper::TakeHello(const core::RegionConfig& of, core::DealerSocket*
     if (hello == nullptr) continue;
     if (hello->cluster != config_.cluster || hello->shards != config_.shards ||
         hello->incarnation != of.incarnation) {
-      return Status::BadRequest(
-          fmt::format("the gateway at {} is of cluster {}, region {}; expected {} of cluster {}",
-                      of.gateway, hello->cluster, hello->region, of.name, config_.cluster));
+      return Status::BadRequest(fmt::format(
+          "the gateway at {} belongs to cluster {}, region {}; expected {} of cluster {}",
+          of.gateway, hello->cluster, hello->region, of.name, config_.cluster));
     }
     *knows = std::any_of(
         hello->regions.begin(), hello->regions.end(),
@@ -275,10 +275,10 @@ Status Bootstrapper::TakeHello(const core::RegionConfig& of, core::DealerSocket*
 Status Bootstrapper::Begin() {
   ASSIGN_OR_RETURN(const auto file, core::FindAnyFile(dir_ + "/store"));
   if (file && mark_.phase == Phase::kAsked) {
-    return Status::BadRequest(fmt::format(
-        "{0}/store is there already: only a region that has none begins with a snapshot. If the "
-        "region has no users, remove it; else remove {1}",
-        dir_, MarkFile(dir_)));
+    return Status::BadRequest(
+        fmt::format("{0}/store already exists, and only a region without a row store can bootstrap "
+                    "from a snapshot. If the region has no users, remove it; otherwise remove {1}",
+                    dir_, MarkFile(dir_)));
   }
   std::error_code failed;
   std::filesystem::remove_all(dir_ + "/store.new", failed);
@@ -314,7 +314,7 @@ Status Bootstrapper::Pull() {
 }
 
 Status Bootstrapper::PullPages(core::RocksStore* store) {
-  progress_.Tell(fmt::format("{} makes a snapshot", mark_.from));
+  progress_.Tell(fmt::format("{} is creating a snapshot", mark_.from));
   std::string after = core::InstalledThrough(*store);
   // One that was begun must be the same one.
   if (after.empty()) RETURN_IF_ERROR(Ask({0, mark_.snapshot, MakeSnapshot{}}).status());
@@ -366,12 +366,12 @@ Result<SnapshotAnswer> Bootstrapper::Ask(SnapshotAsk ask, int tries_max) {
       if (why.ok()) return answer;
       if (why.code() == core::Code::kRefused) return why;
       core::LogWarn("snapshot_not_given", {{"from", mark_.from}, {"why", why.ToString()}});
-      progress_.Tell(fmt::format("{} gives no snapshot: {}", mark_.from, why.message()));
+      progress_.Tell(fmt::format("{} provides no snapshot: {}", mark_.from, why.message()));
       if (!Pause(kTriedAgainAfter)) return Stopped();
       break;
     }
   }
-  return stop_ ? Stopped() : Status::Unavailable(mark_.from + " does not answer");
+  return stop_ ? Stopped() : Status::Unavailable(mark_.from + " does not respond");
 }
 
 // From now on it takes part in takeovers: so not before it has all that it would answer for, and
@@ -390,7 +390,7 @@ Status Bootstrapper::Join() {
       joined = store.Run(join, kStoreTimeout);
       if (joined.ok() || join.must_not_serve()) return joined;
     }
-    progress_.Tell("waits for the coordination store: " + joined.message());
+    progress_.Tell("waiting for the coordination store: " + joined.message());
     if (!Pause(kTriedAgainAfter)) return Stopped();
   }
 }

@@ -116,7 +116,8 @@ SnapshotAnswer SnapshotLender::Answer(const SnapshotAsk& ask) {
 Status SnapshotLender::Make(uint64_t snapshot) {
   if (lent_.contains(snapshot)) return {};
   if (lent_.size() >= kLentMax) {
-    return Status::Overloaded(10'000, fmt::format("{} snapshots are lent already", lent_.size()));
+    return Status::Overloaded(10'000,
+                              fmt::format("{} snapshots are already being copied", lent_.size()));
   }
   RETURN_IF_ERROR(core::MakeDirectories(dir_));
   const core::Instant begun = core::SteadyNow();
@@ -130,7 +131,7 @@ Status SnapshotLender::Make(uint64_t snapshot) {
 }
 
 Result<core::RocksStore*> SnapshotLender::Open(uint64_t snapshot) {
-  if (!lent_.contains(snapshot)) return Status::Refused("there is no such snapshot any more");
+  if (!lent_.contains(snapshot)) return Status::Refused("the snapshot no longer exists");
   if (open_ != nullptr && open_snapshot_ == snapshot) return open_.get();
   open_.reset();
   ASSIGN_OR_RETURN(open_, core::RocksStore::Open(DirOf(snapshot), kMemtableBytes));

@@ -17,9 +17,8 @@ namespace {
 Status CheckVersion(uint16_t version) {
   if (version == wire::SNAPSHOT_VERSION) return {};
   return Status::BadRequest(
-      fmt::format("a message about snapshots of version {}; this program "
-                  "speaks version {}",
-                  version, wire::SNAPSHOT_VERSION));
+      fmt::format("a snapshot message has version {}; this program speaks version {}", version,
+                  wire::SNAPSHOT_VERSION));
 }
 
 uint64_t ChecksumOf(std::string_view rows) {
@@ -62,7 +61,7 @@ Result<SnapshotAsk> DecodeSnapshotAsk(std::string_view bytes) {
             ask.what = SnapshotTaken{};
             return {};
         }
-        return Status::BadRequest("an unknown question about a snapshot");
+        return Status::BadRequest("the snapshot request is of an unknown kind");
       });
   if (!decoded.ok()) return decoded;
   return ask;
@@ -104,7 +103,7 @@ Result<SnapshotAnswer> DecodeSnapshotAnswer(std::string_view bytes) {
         ASSIGN_OR_RETURN(answer.rows,
                          core::Decompress(core::View(root.getRows()), root.getRowBytes()));
         if (ChecksumOf(answer.rows) == root.getChecksum()) return {};
-        return Status::Corrupt("the rows of a snapshot's page are not those that were sent");
+        return Status::Corrupt("the rows in a snapshot page differ from those that were sent");
       });
   if (!decoded.ok()) return decoded;
   return answer;

@@ -47,8 +47,8 @@ Status GoOnWithout(const core::ClusterConfig& config, const core::RegionConfig& 
   const uint64_t left = through == 0 ? 0 : through - std::min(through, grants.counter());
   if (through != 0 && left < NeededFor(config)) {
     return Status::Unavailable(
-        fmt::format("region {} has {} writer epochs left and the coordination store gives no more "
-                    "({}): mend it first",
+        fmt::format("region {} has {} writer epochs left, and the coordination store grants no "
+                    "more ({}); repair the coordination store first",
                     region.name, left, why.message()));
   }
   // What the store refuses does not pass by itself.
@@ -77,7 +77,7 @@ Status CheckNotTakenOver(coordination::BlockingStore& store, const core::Cluster
   }
   if (!view.ok() || !view->record.state.attempt) return {};
   if (!view->record.state.attempt->Kills(region.incarnation)) return {};
-  return Status::Unavailable(fmt::format("region {} starts only if this is aborted: {}",
+  return Status::Unavailable(fmt::format("region {} can start only if this failover is aborted: {}",
                                          region.name, view->DescribeAttempt()));
 }
 

@@ -38,7 +38,7 @@ core::Result<std::unique_ptr<RegionFence>> RegionFence::Open(core::Context& cont
         {region.incarnation, region.name, coordination::IncarnationState::kLive, core::WallNow()},
         ttl, coordination::NewToken(), !region.nodes.empty());
     leased.emplace(Leased{std::move(client), std::move(lease), 0,
-                          Status::Unavailable("the coordination store has not answered yet")});
+                          Status::Unavailable("the coordination store has not responded yet")});
   }
   return std::unique_ptr<RegionFence>(
       new RegionFence(region.name, std::min<Duration>(Duration(ttl) / kCallsPerLease, kCallMax),
@@ -104,10 +104,11 @@ Status RegionFence::AcceptsWrites() const {
     return Status::Unavailable(
         fmt::format("region {} accepts no writes: {}", region_, over.message()));
   }
-  const std::string why = leased_->trouble.ok() ? "it is taking it" : leased_->trouble.message();
+  const std::string why =
+      leased_->trouble.ok() ? "it is acquiring the lease" : leased_->trouble.message();
   return Status::Unavailable(
       fmt::format("region {} accepts no writes while it does not hold its lease (fence = lease): "
-                  "{}; reads go on, try again",
+                  "{}; reads still work, try again",
                   region_, why));
 }
 

@@ -74,7 +74,7 @@ std::optional<IdRange> RegionIds::Turn(Instant now) {
     }
   }
   if (now < given_up_at_) return std::nullopt;
-  return GoOnWithout(Status::Unavailable("the coordination store does not answer"));
+  return GoOnWithout(Status::Unavailable("the coordination store does not respond"));
 }
 
 std::optional<IdRange> RegionIds::End(Instant now) {

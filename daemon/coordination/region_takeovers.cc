@@ -198,8 +198,8 @@ bool RegionTakeovers::MayGiveUp(core::Incarnation dead, uint64_t missing) {
   if (missing <= max_missing_) return true;
   const std::string what = fmt::format("{} --to {}", NameOf(dead), NameOf(self_));
   const std::string why = fmt::format(
-      "{} entries are missing, and failover_max_missing is {}: start {} again, or look at "
-      "`homeport region failover plan {}`",
+      "{} entries are missing, and failover_max_missing is {}; start {} again, or see `homeport "
+      "region failover plan {}`",
       missing, max_missing_, NameOf(dead), what);
   core::LogError("failover_refused", {{"dead", NameOf(dead)}, {"why", why}});
   if (std::exchange(has_refused_, true)) return false;

@@ -85,7 +85,9 @@ class BorrowedGrants final : public quorum_queue::GrantStore {
   Result<Grant> ReplaceDisk(GroupId, size_t, core::DiskId) override { return Fixed(); }
 
  private:
-  static Status Fixed() { return Status::BadRequest("the groups of a dead region stay"); }
+  static Status Fixed() {
+    return Status::BadRequest("the replica groups of a failed region cannot be changed");
+  }
   const std::vector<Group> groups_;
   uint64_t next_;
 };
@@ -132,7 +134,7 @@ Result<StreamWriters> CloseStreams(core::Context& context, const ClusterConfig& 
   const core::Instant end = core::SteadyNow() + within;
   ASSIGN_OR_RETURN(const Serving serving, ServingReplicas(context, region, within / 4));
   if (!HaveQuorum(region, serving)) {
-    return Status::NoQuorum(fmt::format("too few replicas of {} serve", region.name));
+    return Status::NoQuorum(fmt::format("too few replicas of {} are up", region.name));
   }
   std::vector<Group> groups;
   std::vector<QueueClient::Endpoint> replicas;

@@ -31,7 +31,7 @@ void Pulse::Tell(core::Health ready) {
 core::Health Pulse::Healthy() const {
   const Duration silent = core::SteadyNow().time_since_epoch() - Duration(turned_.load());
   if (silent < kSilentMax) return {};
-  return {false, fmt::format("the region's loop has not turned for {} s",
+  return {false, fmt::format("the region's event loop has not run for {} s",
                              std::chrono::duration_cast<std::chrono::seconds>(silent).count())};
 }
 
@@ -59,7 +59,8 @@ core::Health ReadinessOf(bool ready, const replicator::RegionStatus& status,
   for (const replicator::StreamLag& stream : status.streams) {
     if (!stream.begins_at.has_value() || !health.text.empty()) continue;
     health.text = fmt::format(
-        "needs bootstrap: it has stream {} up to entry {} and its home begins at {} now",
+        "needs bootstrap: it has stream {} up to entry {}, but the stream's home now begins at "
+        "entry {}",
         stream.stream, stream.applied, *stream.begins_at);
   }
   return health;

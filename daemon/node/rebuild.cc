@@ -62,12 +62,12 @@ class Lender {
         Result<SnapshotAnswer> answer = DecodeSnapshotAnswer(frames[0].view());
         if (!answer.ok() || answer->number != ask.number) continue;
         if (answer->status.ok()) return answer;
-        return Status::Unavailable(fmt::format("node {} lends no checkpoint: {}",
+        return Status::Unavailable(fmt::format("node {} provides no checkpoint: {}",
                                                node_.number.value(), answer->status.message()));
       }
     }
     return Status::Unavailable(
-        fmt::format("node {} does not lend a checkpoint", node_.number.value()));
+        fmt::format("node {} does not provide a checkpoint", node_.number.value()));
   }
 
  private:
@@ -155,9 +155,9 @@ Status Rebuild(core::Context& context, const core::ClusterConfig& config,
       RETURN_IF_ERROR(directory->SaveRecord(record));
       return directory->SetCopy(own.copy);
     }
-    tell("it waits for another node to lend a checkpoint: " + refused.message());
+    tell("it is waiting for another node to provide a checkpoint: " + refused.message());
   }
-  return Status::Unavailable("no other node lends a checkpoint");
+  return Status::Unavailable("no other node provides a checkpoint");
 }
 
 }  // namespace homeport::router

@@ -169,7 +169,7 @@ class NodeProcess {
       ask_if_failed_over_at_ = SteadyNow() + kAskIfFailedOverEvery;
     }
     return Status::Unavailable(
-        fmt::format("it waits for node {}, which has the region's directory, to start",
+        fmt::format("it is waiting for node {}, which has the region's directory, to start",
                     region_.nodes.front().number));
   }
 

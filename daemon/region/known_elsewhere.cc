@@ -28,8 +28,8 @@ core::Seq EndOfOthers(const RegionReport::Stream& stream, core::WriterEpoch writ
 core::Status KnownElsewhere::Check(const replicator::RegionStatus& own) {
   if (!over_.empty()) {
     return core::Status::Fenced(
-        fmt::format("region {} says that this incarnation was taken over: "
-                    "`homeport region rejoin {}` brings the region back as a new one",
+        fmt::format("region {} reports that this incarnation was failed over; `homeport region "
+                    "rejoin {}` brings the region back as a new incarnation",
                     over_, name_));
   }
   for (const replicator::ShardStatus& shard : own.shards) {
@@ -43,8 +43,8 @@ core::Status KnownElsewhere::Check(const replicator::RegionStatus& own) {
                                EndOfOthers(one.stream, shard.writer.epoch) >= *shard.open;
       if (!is_replaced && theirs <= shard.writer.committed) continue;
       return core::Status::Fenced(fmt::format(
-          "the directory was put back from an old copy: region {0} has entries up to {1} of "
-          "shard {2}, the own replicas had none from {3} on. Take the region over with "
+          "the directory was restored from an old copy: region {0} has entries up to {1} of shard "
+          "{2}, but this region's replicas had none from {3} on. Fail the region over with "
           "`homeport region failover apply {4} --to {0} --confirm={4}`, then bring it back as a "
           "new incarnation with `homeport region rejoin {4}`",
           one.region, theirs.value(), shard.shard.value(), shard.open->value(), name_));

@@ -62,14 +62,16 @@ Status FormatRegion(const core::ClusterConfig& config, const std::string& name,
     return Status::BadRequest(fmt::format("{} has no region {}", config.file, name));
   }
   if (disks.size() != region->replicas.size()) {
-    return Status::BadRequest(fmt::format("region {} has {} replicas, each with a disk; given: {}",
-                                          name, region->replicas.size(), disks.size()));
+    return Status::BadRequest(
+        fmt::format("region {} has {} replicas, each with a disk, but {} disks were given", name,
+                    region->replicas.size(), disks.size()));
   }
   std::vector<quorum_queue::Group> groups(disks.size() / 3);
   for (size_t i = 0; i < disks.size(); ++i) {
     if (region->replicas[i].group != i / 3 + 1) {
-      return Status::BadRequest(fmt::format("{}: a new region's groups are 1, 2, 3 ...; found: {}",
-                                            config.file, region->replicas[i].group));
+      return Status::BadRequest(
+          fmt::format("{}: a new region's replica groups must be numbered 1, 2, 3 ...; found {}",
+                      config.file, region->replicas[i].group));
     }
     groups[i / 3].disks[i % 3] = disks[i];
   }
@@ -89,10 +91,9 @@ Result<std::vector<quorum_queue::QueueClient::Endpoint>> EndpointsOf(
           region.FindReplica(quorum_queue::NumberOf(group.id, slot) + uint64_t{1});
       if (endpoint.empty() && configured) endpoint = region.replicas[*configured].endpoint;
       if (endpoint.empty()) {
-        return Status::BadRequest(
-            fmt::format("region {} has a group {} and the configuration does not say where its "
-                        "replicas are",
-                        region.name, group.id.value()));
+        return Status::BadRequest(fmt::format(
+            "region {} has a replica group {}, but the configuration does not list its replicas",
+            region.name, group.id.value()));
       }
       endpoints.push_back({{id, slot}, std::move(endpoint)});
     }
@@ -136,10 +137,10 @@ Result<RegionDirectory> OpenRegionDirectory(core::Context& context,
   RegionDirectory opened;
   opened.dir = config.DirectoryOf(region);
   if (!core::Exists(opened.dir)) {
-    return Status::Unavailable(fmt::format(
-        "region {} has no directory {}: is the disk mounted? `homeport init` makes it for a new "
-        "cluster",
-        region.name, opened.dir));
+    return Status::Unavailable(
+        fmt::format("region {} has no directory {}: is the disk mounted? For a new cluster, "
+                    "`homeport init` creates it",
+                    region.name, opened.dir));
   }
   ASSIGN_OR_RETURN(opened.lock, core::DirectoryLock::Take(opened.dir));
   ASSIGN_OR_RETURN(const quorum_queue::Identity found, quorum_queue::ReadIdentity(opened.dir));

@@ -78,33 +78,34 @@ RegionMetrics::RegionMetrics(std::shared_ptr<prometheus::Registry> registry,
   }
   command_seconds_ = AddHistogram(
       *registry_, region_, "command_seconds",
-      "From a command's arrival to its answer: on 2 of 3 disks and applied.",
+      "Time from a command's arrival to its response, when it is on 2 of 3 disks and applied.",
       {500e-6, 1e-3, 2e-3, 3e-3, 5e-3, 7e-3, 10e-3, 20e-3, 50e-3, 0.1, 0.2, 0.5, 1, 2, 5});
   for (const core::RegionConfig& from : config.regions) {
     if (from.incarnation == self_) continue;
     replication_seconds_[from.incarnation] = AddHistogram(
         *registry_, region_, "replication_seconds",
-        "From the writing of an entry that is for somebody, in another region, to its "
-        "rows being here; by the clocks of both.",
+        "Time from when another region writes an entry that has a recipient until its rows are "
+        "applied here, measured across both regions' clocks.",
         {1e-3,  2e-3,  3e-3,  5e-3,  7e-3,  10e-3, 12e-3, 15e-3, 17e-3, 20e-3, 22e-3, 25e-3,
          30e-3, 35e-3, 40e-3, 50e-3, 70e-3, 90e-3, 95e-3, 0.1,   0.105, 0.11,  0.115, 0.12,
          0.13,  0.15,  0.2,   0.3,   0.5,   1,     2,     5,     10,    30,    60,    300},
         {{"from", from.name}});
   }
-  turn_seconds_ = AddHistogram(
-      *registry_, region_, "turn_seconds", "Work of one turn of the loop, without waiting.",
-      {10e-6, 30e-6, 100e-6, 300e-6, 1e-3, 3e-3, 10e-3, 30e-3, 0.1, 0.3, 1});
-  flush_seconds_ =
-      AddHistogram(*registry_, region_, "store_flush_seconds", "Time to make the store durable.",
-                   {1e-3, 10e-3, 50e-3, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30});
+  turn_seconds_ =
+      AddHistogram(*registry_, region_, "turn_seconds",
+                   "Duration of one event-loop iteration, excluding waiting.",
+                   {10e-6, 30e-6, 100e-6, 300e-6, 1e-3, 3e-3, 10e-3, 30e-3, 0.1, 0.3, 1});
+  flush_seconds_ = AddHistogram(*registry_, region_, "store_flush_seconds",
+                                "Time to flush the row store to disk.",
+                                {1e-3, 10e-3, 50e-3, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30});
   flushes_failed_ = &prometheus::BuildCounter()
                          .Name("homeport_region_store_flushes_failed_total")
-                         .Help("Flushes that the store refused.")
+                         .Help("Flushes of the row store that failed.")
                          .Register(*registry_)
                          .Add({{"region", region_}});
   prometheus::BuildGauge()
       .Name("homeport_build_info")
-      .Help("1; the labels tell the build.")
+      .Help("Always 1; the labels describe the build.")
       .Register(*registry_)
       .Add({{"version", std::string(core::kVersion)},
             {"compiler", __VERSION__},
@@ -157,22 +158,22 @@ void RegionMetrics::UpdateShards(const RegionFigures& figures) {
   for (const replicator::ShardStatus& shard : figures.status.shards) {
     const std::string id = std::to_string(shard.shard.value());
     Set("shard_ready", "1 while the shard serves.", shard.ready ? 1 : 0, "shard", id);
-    Set("commands_queued", "Commands that wait to be evaluated.",
+    Set("commands_queued", "Commands waiting to be evaluated.",
         static_cast<double>(shard.commands_queued), "shard", id);
-    Set("intents_pending", "Intents that wait to be consumed.",
+    Set("intents_pending", "Intents waiting to be consumed.",
         static_cast<double>(shard.intents_pending), "shard", id);
-    Set("writer_window_bytes", "Entries submitted and not committed.",
+    Set("writer_window_bytes", "Bytes of entries that are submitted but not yet committed.",
         static_cast<double>(shard.writer.window_bytes), "shard", id);
     Set("writer_grant", "Counter of the grant that this region's writer holds.",
         static_cast<double>(shard.writer.epoch.value() >> quorum_queue::kEpochRandomBits), "shard",
         id);
-    Set("replica_refuses", "1 while a replica refuses entries for want of space.",
+    Set("replica_refuses", "1 while a replica refuses entries for lack of space.",
         shard.writer.refused_full ? 1 : 0, "shard", id);
     for (const uint8_t replica : shard.waiting_for) ++waiting_[replica];
   }
   for (const auto& [replica, shards] : waiting_) {
-    Set("writers_waiting", "Shards whose oldest open entry this replica has not stored.", shards,
-        "replica", std::to_string(replica + 1));
+    Set("writers_waiting", "Shards whose oldest uncommitted entry this replica has not stored.",
+        shards, "replica", std::to_string(replica + 1));
   }
 }
 
@@ -181,15 +182,17 @@ void RegionMetrics::UpdateStreams(const RegionFigures& figures) {
   for (const replicator::StreamLag& stream : figures.status.streams) {
     const Incarnation from = stream.stream.incarnation();
     const std::string id = fmt::format("{}/{}", RegionName(from), stream.stream.shard().value());
-    Set("stream_applied", "Seq up to which a stream is applied here.",
+    Set("stream_applied", "Position up to which a stream is applied here.",
         static_cast<double>(stream.applied.value()), "stream", id);
-    Set("stream_committed", "Highest committed seq of a stream heard of.",
+    Set("stream_committed", "Highest commit index of a stream that this region knows of.",
         static_cast<double>(stream.committed.value()), "stream", id);
-    Set("stream_trimmed", "Seq up to which this region has trimmed its copy of a stream.",
+    Set("stream_trimmed", "Position up to which this region has trimmed its copy of a stream.",
         static_cast<double>(stream.trimmed.value()), "stream", id);
-    Set("stream_needs_bootstrap", "1: its home has trimmed entries that this region lacks.",
+    Set("stream_needs_bootstrap",
+        "1 if the stream's home has trimmed entries that this region lacks.",
         stream.begins_at.has_value() ? 1 : 0, "stream", id);
-    Set("stream_held_nowhere", "1, an alarm: a committed entry is on no replica of its home.",
+    Set("stream_held_nowhere",
+        "1 if a committed entry is on no replica of the stream's home. This is an alarm.",
         stream.held_nowhere.has_value() ? 1 : 0, "stream", id);
     const uint64_t entries =
         stream.committed > stream.applied ? stream.committed - stream.applied : 0;
@@ -208,17 +211,20 @@ void RegionMetrics::UpdateStreams(const RegionFigures& figures) {
   for (const auto& [from, lag] : lags) {
     const std::string name = RegionName(from);
     if (from != self_) {
-      Set("away_streams", "Own streams that go on without waiting for a region.", away[from],
-          "from", name);
+      Set("away_streams",
+          "This region's streams that no longer retain entries for a region past the retention "
+          "limit.",
+          away[from], "from", name);
     }
-    Set("lag_entries", "Entries committed there and not applied here.",
+    Set("lag_entries", "Entries committed in the source region but not applied here.",
         static_cast<double>(lag.entries), "from", name);
     if (from == self_) continue;
     Set("lag_seconds",
-        "While entries are missing: age of the last applied one, or time since none was missing, "
-        "whichever is less; else time since the last word. Of the worst shard.",
+        "Replication lag of the worst shard. While entries are missing, it is the age of the last "
+        "applied entry or the time since none was missing, whichever is less. Otherwise it is the "
+        "time since the last response.",
         lag.seconds, "from", name);
-    Set("heard_seconds", "Time since the last word of a stream's replicas; of the worst shard.",
+    Set("heard_seconds", "Time since a stream's replicas last responded, for the worst shard.",
         lag.heard_seconds, "from", name);
   }
 }
@@ -231,11 +237,11 @@ void RegionMetrics::UpdateNodes(const RegionFigures& figures) {
     const bool is_removed = found == figures.nodes.end();
     const RegionReport::Node node = is_removed ? RegionReport::Node() : *found;
     const std::string label = std::to_string(number);
-    Set("node_down", "1 while this node does not hear that one.", !is_removed && !node.is_up,
-        "node", label);
+    Set("node_down", "1 while this node does not hear from the labelled node.",
+        !is_removed && !node.is_up, "node", label);
     Set("node_lag_entries", "Committed entries that the node has not applied.",
         static_cast<double>(node.lag_entries), "node", label);
-    Set("node_primaries", "Shards whose primary the node is.",
+    Set("node_primaries", "Shards for which the node is the primary.",
         static_cast<double>(node.primary_of.size()), "node", label);
   }
 }
@@ -243,14 +249,17 @@ void RegionMetrics::UpdateNodes(const RegionFigures& figures) {
 void RegionMetrics::UpdateTotals(const RegionFigures& figures) {
   const replicator::RegionStats& region = *figures.region;
   RaiseTo("commands_total", "Commands executed.", region.commands);
-  RaiseTo("command_batches_total", "Batches in which commands went to their shards.",
+  RaiseTo("command_batches_total", "Batches of commands passed to their shards.",
           region.command_batches);
-  RaiseTo("entries_appended_total", "Entries appended to own streams.", region.entries_appended);
-  RaiseTo("entries_applied_total", "Entries applied, of all streams.", region.entries_applied);
-  RaiseTo("rows_applied_total", "Rows written to the store.", region.rows_applied);
-  RaiseTo("stale_rows_total", "Rows not applied: a higher stamp stood there.", region.stale_rows);
-  RaiseTo("intents_consumed_total", "Intents consumed by own shards.", region.intents_consumed);
-  RaiseTo("users_adopted_total", "Users and groups that came to live here.", region.adopted);
+  RaiseTo("entries_appended_total", "Entries appended to this region's streams.",
+          region.entries_appended);
+  RaiseTo("entries_applied_total", "Entries applied from all streams.", region.entries_applied);
+  RaiseTo("rows_applied_total", "Rows written to the row store.", region.rows_applied);
+  RaiseTo("stale_rows_total", "Rows not applied because the stored row had a higher stamp.",
+          region.stale_rows);
+  RaiseTo("intents_consumed_total", "Intents consumed by this region's shards.",
+          region.intents_consumed);
+  RaiseTo("users_adopted_total", "Users and groups that moved to this region.", region.adopted);
   RaiseTo("replayed_bytes_total", "Payload bytes of other regions' streams.",
           region.bytes_replayed);
   for (size_t code = 1; code < region.errors_by_code.size(); ++code) {
@@ -258,25 +267,30 @@ void RegionMetrics::UpdateTotals(const RegionFigures& figures) {
             CodeLabel(code));
   }
   const GatewayStats& gateway = *figures.gateway;
-  RaiseTo("requests_total", "Requests of clients.", gateway.requests);
+  RaiseTo("requests_total", "Requests received from clients.", gateway.requests);
   RaiseTo("request_bytes_total", "Bytes of requests.", gateway.request_bytes);
-  RaiseTo("reply_bytes_total", "Bytes of replies.", gateway.reply_bytes);
+  RaiseTo("reply_bytes_total", "Bytes of responses.", gateway.reply_bytes);
   RaiseTo("malformed_requests_total", "Requests that could not be decoded.", gateway.malformed);
-  RaiseTo("malformed_connections_total", "Connections ended by what is no message.",
+  RaiseTo("malformed_connections_total",
+          "Connections closed because they sent a malformed message.",
           figures.connections_malformed);
-  RaiseTo("repeated_requests_total", "Requests dropped: the first still waits.", gateway.repeated);
-  RaiseTo("limited_requests_total", "Requests refused: faster than is allowed.", gateway.limited);
+  RaiseTo("repeated_requests_total",
+          "Repeated requests dropped because the original was still in flight.", gateway.repeated);
+  RaiseTo("limited_requests_total", "Requests refused by the rate limit.", gateway.limited);
   RaiseTo("moved_total", "Requests sent to another region.", gateway.moved);
-  RaiseTo("users_followed_total", "Users sent to live where they write from.", gateway.followed);
+  RaiseTo("users_followed_total", "Users moved to the region from which they write.",
+          gateway.followed);
   for (size_t code = 1; code < gateway.errors_by_code.size(); ++code) {
-    RaiseTo("errors_total", "Requests answered by an error.", gateway.errors_by_code[code], "code",
-            CodeLabel(code));
+    RaiseTo("errors_total", "Requests that returned an error.", gateway.errors_by_code[code],
+            "code", CodeLabel(code));
   }
-  RaiseTo("acknowledged_total", "Commands acknowledged: on 2 of 3 disks and applied.",
+  RaiseTo("acknowledged_total",
+          "Commands acknowledged after they were on 2 of 3 disks and applied.",
           figures.acknowledged);
-  RaiseTo("replies_dropped_total", "Replies whose client was gone or too slow.",
+  RaiseTo("replies_dropped_total",
+          "Responses dropped because the receiver had disconnected or was too slow.",
           figures.replies_dropped);
-  RaiseTo("queue_malformed_total", "Answers of replicas that could not be decoded.",
+  RaiseTo("queue_malformed_total", "Responses from replicas that could not be decoded.",
           figures.queue_malformed);
   RaiseTo("queue_sends_dropped_total", "Requests to replicas that were not connected.",
           figures.queue_sends_dropped);
@@ -297,16 +311,17 @@ void RegionMetrics::Update(const RegionFigures& figures) {
   Set("retention_delay_seconds", "How much later old rows are deleted because a clock was wrong.",
       Seconds(figures.status.retention_delay));
   if (figures.lease_left) {
-    Set("lease_left_seconds", "For how long its lease holds, if nobody renews it.",
+    Set("lease_left_seconds", "Time until the region's lease expires unless it is renewed.",
         Seconds(*figures.lease_left));
   }
-  Set("commands_waiting", "Commands of clients not answered yet.",
+  Set("commands_waiting", "Client commands in flight.",
       static_cast<double>(figures.commands_waiting));
-  Set("long_polls", "Clients that wait for news.", static_cast<double>(figures.long_polls));
+  Set("long_polls", "Clients waiting for a notification.", static_cast<double>(figures.long_polls));
   Set("relay_log_bytes", "Size of the relay log.", static_cast<double>(figures.relay_bytes));
-  Set("compaction_debt_bytes", "What compactions of the store have yet to rewrite, about.",
+  Set("compaction_debt_bytes",
+      "Estimated bytes that compactions of the row store have yet to rewrite.",
       static_cast<double>(figures.compaction_debt_bytes));
-  Set("disk_free_bytes", "Free space where the region's directory lies.",
+  Set("disk_free_bytes", "Free space on the disk of the region's directory.",
       static_cast<double>(figures.disk_free_bytes));
   UpdateShards(figures);
   UpdateStreams(figures);
@@ -315,7 +330,7 @@ void RegionMetrics::Update(const RegionFigures& figures) {
 }
 
 void RegionMetrics::CountNote(const std::string& kind) {
-  RaiseTo("notes_total", "Rare branches taken; the log tells more.", ++notes_[kind], "kind", kind);
+  RaiseTo("notes_total", "Rare events; the log has the details.", ++notes_[kind], "kind", kind);
 }
 void RegionMetrics::ObserveCommand(core::Duration latency) {
   command_seconds_->Observe(Seconds(latency));

@@ -37,10 +37,10 @@ Result<EntryRun> RunOfRelayAnswer(const RelayEntriesAnswer& answer, core::Stream
   const auto* relay = std::get_if<quorum_queue::Relay>(&record);
   if (relay == nullptr || relay->stream != stream || relay->run.empty() ||
       relay->run.first != from) {
-    return Status::Corrupt("entries of the relay log that were not asked for");
+    return Status::Corrupt("received relay log entries that were not requested");
   }
   if (quorum_queue::BodyChecksum(answer.body) != relay->run.checksum) {
-    return Status::Corrupt("entries of the relay log with another checksum");
+    return Status::Corrupt("received relay log entries with a wrong checksum");
   }
   EntryRun run = relay->run;
   run.body = core::SharedBytes(answer.body);

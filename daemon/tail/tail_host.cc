@@ -66,7 +66,7 @@ Result<core::Takeover> DeathOf(coordination::BlockingStore& store,
     ASSIGN_OR_RETURN(const auto record, coordination::DecodeTakeoverRecord(row.value));
     if (const auto* death = record.state.committed.DeathOf(region.incarnation)) return *death;
   }
-  return Status::Unavailable("it is not taken over yet");
+  return Status::Unavailable("the region has not been failed over yet");
 }
 
 // A writer counts the groups of its grant; their ids name them elsewhere.
@@ -102,7 +102,8 @@ class TailHost {
       if (site_.keep_on) RETURN_IF_ERROR(site_.keep_on());
       for (const qq::KeeperNews& news : keeper_->TakeNews()) {
         if (!std::holds_alternative<qq::Regrouped>(news)) continue;
-        return Status::Unavailable("its groups have changed: its streams are closed anew");
+        return Status::Unavailable(
+            "its replica groups have changed, so its streams are being closed again");
       }
       const bool rests = is_given_out_ || pause_left_ > core::Duration(0);
       if (pause_left_ > core::Duration(0)) pause_left_ -= kLookedAtEvery;

@@ -39,7 +39,7 @@ Result<std::unique_ptr<qq::QueueReader>> ReadFrom(core::Context& context,
 Result<qq::Entries> EntriesOf(qq::QueueAnswer answer, core::StreamId stream, Seq seq) {
   auto* entries = std::get_if<qq::Entries>(&answer);
   if (entries != nullptr && !entries->empty()) return std::move(*entries);
-  return Status::Unavailable(fmt::format("no replica gives entry {} of {}", seq, stream));
+  return Status::Unavailable(fmt::format("no replica returns entry {} of {}", seq, stream));
 }
 
 Result<bool> IsTrimmed(core::Context& context, const ClosedStream& stream, Seq seq) {
@@ -116,7 +116,7 @@ Status RestateIfTrimmed(core::Context& context, const core::ClusterConfig& confi
     RETURN_IF_ERROR(store->Flush());
   }
   const auto append = [&](std::string payload) -> Status {
-    if (stop) return Status::Unavailable("the daemon ends");
+    if (stop) return Status::Unavailable("the daemon is stopping");
     return stream.writer->Append(std::move(payload)).status();
   };
   RETURN_IF_ERROR(core::Restate(*store, config.shards, stream.id, death, part, core::WallNow(),

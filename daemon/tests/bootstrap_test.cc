@@ -252,7 +252,7 @@ TEST_F(BootstrapTest, ARegionThatHasAStoreKeepsIt) {
   ASSERT_TRUE(core::WriteFileAtomically(cluster_.RegionDir("tk") + "/store/CURRENT", "x").ok());
   const core::Status refused = Begin().get();
   EXPECT_EQ(refused.code(), Code::kBadRequest);
-  EXPECT_NE(refused.message().find("is there already"), std::string::npos) << refused;
+  EXPECT_NE(refused.message().find("already exists"), std::string::npos) << refused;
 }
 
 }  // namespace

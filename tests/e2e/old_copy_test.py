@@ -108,7 +108,7 @@ def main():
                 again = given & fresh_ids(cluster)
                 c.check(not again, f"{len(again)} ids are given twice")
             c.check(daemon.process.wait(60) != 0, "it does not go on")
-            c.check("put back from an old copy" in daemon.log(), daemon.log()[-2000:])
+            c.check("restored from an old copy" in daemon.log(), daemon.log()[-2000:])
             daemon = Daemon(cluster)
             c.wait_for("it says why it does not serve", lambda: "old copy" in readiness(cluster))
             take_over, rejoin = commands_told(cluster, daemon)

@@ -65,7 +65,7 @@ def adding_a_region(m):
             m.run("user", "migrate", "--from", "sh", "--fraction", 1, "--to", "tk")
             return True
         except c.CommandFailed as refused:
-            c.check("has not been heard of" in str(refused), refused)
+            c.check("has not been heard from" in str(refused), refused)
             return False
 
     c.wait_for("sh has heard of tk", moved)
@@ -81,7 +81,7 @@ def dead_and_back(m):
     m.await_log("sh", "tail_given_out")
     former = rejoin(m, "sh")
     lives(m, "alice", "sh")
-    m.await_status(f"all that only {former} had is read")
+    m.await_status(f"all entries that only {former} had are reconciled")
     m.stop_region(former)
 
 
@@ -128,7 +128,7 @@ def heir_was_left_behind(m):
         m.start_region(region)
         m.await_log(region, "tail_given_out")
     m.await_log("hk", "tail_trimmed")
-    m.await_status("all that only sh had is read")
+    m.await_status("all entries that only sh had are reconciled")
     for key, value in (("one", "trimmed"), ("two", "the last")):
         c.wait_for(f"record {key}", lambda: value in m.says("record", "get", "alice", "notes", key, "--via", "hk"), 10)
     for user in ("bob", "carol"):
@@ -239,7 +239,7 @@ def heir_dies_meanwhile(m):
     change_for_all(m, "[coordination]\n", '[coordination]\nfence = "lease"\nlease_seconds = 10\n')
     m.stop_region("sh", kill=True)
     apply = m.start("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")
-    c.wait_for("it is begun", lambda: "begun by" in m.says("region", "failover", "status"))
+    c.wait_for("it is begun", lambda: "started by" in m.says("region", "failover", "status"))
     apply.kill()
     apply.wait()
     m.stop(m.machine("hk"), kill=True)
@@ -253,9 +253,9 @@ def aborting_a_failover(m):
     change_for_all(m, "[coordination]\n", '[coordination]\nfence = "lease"\nlease_seconds = 60\n')
     m.stop_region("sh", kill=True)
     apply = m.start("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")
-    c.wait_for("it is begun", lambda: "begun by" in m.says("region", "failover", "status"))
+    c.wait_for("it is begun", lambda: "started by" in m.says("region", "failover", "status"))
     m.start_region("sh")
-    m.await_log("sh", "starts only if this is aborted")
+    m.await_log("sh", "can start only if this failover is aborted")
     m.run("region", "failover", "abort")
     c.check(apply.wait(60) != 0, "who began it is told")
     m.restart("sh")
@@ -301,7 +301,8 @@ def changing_an_address(m):
     gateway = m.table("sh")["gateway"]
     other = m.elsewhere(gateway)
     m.text = m.text.replace(gateway, other)
-    c.check("its daemon says" not in m.says("status"), "a daemon that is well is not blamed for a wrong address")
+    c.check("its daemon reports" not in m.says("status"),
+            "a daemon that is well is not blamed for a wrong address")
     change_for_all(m, gateway, other)
 
 
