@@ -22,6 +22,7 @@
 #include "core/tls/security.h"
 #include "router/api/forwarder.h"
 #include "router/front/account_maker.h"
+#include "router/front/handshake_queue.h"
 #include "router/front/http_front.h"
 #include "router/requests/token_bucket.h"
 
@@ -91,6 +92,7 @@ class FrontHub {
   std::unordered_map<uint64_t, size_t> connections_of;  // by address; outlives the handlers of `io`
   std::unordered_set<OpenStream*> streams;              // It outlives the handlers of `io`, too.
   boost::asio::io_context io{1};
+  HandshakeQueue handshakes{&io};
 
  private:
   class Line;

@@ -14,16 +14,18 @@ using boost::system::error_code;
 
 namespace {
 
-constexpr size_t kIdleReadBytes = 2 << 10;
+constexpr size_t kIdleReadBytes = 1 << 10;
 constexpr size_t kBusyReadBytes = 16 << 10;
 // A client can make TLS produce output by asking for new keys.
 constexpr size_t kUnsentTlsBytesMax = 64 << 10;
 
 }  // namespace
 
-FrontSocket::FrontSocket(asio::ip::tcp::socket socket, const core::Security* security)
+FrontSocket::FrontSocket(asio::ip::tcp::socket socket, const core::Security* security,
+                         HandshakeQueue* handshakes)
     : tcp_(std::move(socket)),
       security_(security),
+      handshakes_(handshakes),
       secure_(security->tls != nullptr ? std::make_shared<Secure>() : nullptr) {}
 
 FrontSocket::~FrontSocket() {
@@ -97,8 +99,12 @@ void FrontSocket::ReadMore(asio::mutable_buffer into, Done done) {
                        [this, into, done = std::move(done)](error_code failed, size_t got) mutable {
                          if (failed) return done(failed, 0);
                          secure_->was_read_full = got == secure_->incoming.size();
-                         Take({secure_->incoming.data(), got});
-                         Deliver(into, std::move(done));
+                         auto step = [this, into, got, done = std::move(done)]() mutable {
+                           Take({secure_->incoming.data(), got});
+                           Deliver(into, std::move(done));
+                         };
+                         if (is_encrypted() && secure_->tls->is_open()) return step();
+                         handshakes_->Add(std::move(step));
                        });
 }
 

@@ -21,6 +21,7 @@
 
 #include "core/tls/security.h"
 #include "core/tls/tls_session.h"
+#include "router/front/handshake_queue.h"
 
 namespace homeport::router {
 
@@ -29,8 +30,9 @@ class FrontSocket {
   using executor_type = boost::beast::tcp_stream::executor_type;
   using error_code = boost::system::error_code;
 
-  // `security` must outlive it.
-  FrontSocket(boost::asio::ip::tcp::socket socket, const core::Security* security);
+  // `security` and `handshakes` must outlive it.
+  FrontSocket(boost::asio::ip::tcp::socket socket, const core::Security* security,
+              HandshakeQueue* handshakes);
 
   FrontSocket(FrontSocket&&) = default;
   ~FrontSocket();
@@ -110,6 +112,7 @@ class FrontSocket {
 
   boost::beast::tcp_stream tcp_;
   const core::Security* security_;
+  HandshakeQueue* handshakes_;
   std::shared_ptr<Secure> secure_;  // Null once the connection is known to be clear text.
 };
 

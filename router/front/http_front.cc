@@ -84,7 +84,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Connection(FrontHub* hub, tcp::socket socket, uint64_t address)
       : hub_(hub),
         place_(std::make_shared<ConnectionPlace>(hub, address, socket.native_handle())),
-        stream_(std::move(socket), &hub->security),
+        stream_(std::move(socket), &hub->security, &hub->handshakes),
         bucket_(hub->options.config.api_rate, &hub->addresses, address) {}
   ~Connection() { hub_->unfinished_bytes -= unfinished_bytes_; }
   Connection(const Connection&) = delete;
@@ -472,6 +472,11 @@ class HttpFrontThread final : public HttpFront {
     for (OpenStream* stream : hub_.streams) stream->CloseForShutdown();
   }
   void Accept() {
+    if (hub_.handshakes.is_long()) {
+      return hub_.handshakes.Add([this] {
+        if (acceptor_.is_open()) Accept();
+      });
+    }
     if (!ConnectionPlace::MakeRoomForStranger(&hub_)) return AcceptLater(false);
     acceptor_.async_accept([this](error_code failed, tcp::socket socket) {
       if (failed == asio::error::operation_aborted) return;
