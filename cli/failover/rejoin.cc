@@ -70,7 +70,7 @@ struct Lives {
 Result<Lives> PlanLives(const ClusterConfig& config, const RegionConfig& dead) {
   const auto groups = static_cast<uint16_t>(dead.replicas.size() / 3);
   ASSIGN_OR_RETURN(const uint16_t base_port,
-                   FindFreePorts(PortsPerRegion(groups, dead.nodes.size())));
+                   FindFreePorts(config, PortsPerRegion(groups, dead.nodes.size())));
   ASSIGN_OR_RETURN(const Incarnation number, ClaimRegionNumber(config, dead.name));
   int port = base_port;
   Lives lives{dead, NewRegion(dead.name, number, groups, &port)};

@@ -303,6 +303,15 @@ Result<ClusterConfig> MakeCluster(const MakeClusterOptions& options) {
 }
 
 Result<uint16_t> FindFreePorts(size_t count) {
+  return FindFreePorts({}, count);
+}
+
+Result<uint16_t> FindFreePorts(const ClusterConfig& config, size_t count) {
+  const std::string configured = core::FormatClusterConfig(config);
+  const auto is_usable = [&](uint64_t port) {
+    return configured.find(fmt::format(":{}\"", port)) == std::string::npos &&
+           IsFree(static_cast<uint16_t>(port));
+  };
   constexpr uint64_t kLowest = 10000;
   constexpr int kTries = 1000;
   const uint64_t end = FirstOutgoingPort();
@@ -315,7 +324,7 @@ Result<uint16_t> FindFreePorts(size_t count) {
   for (int i = 0; i < kTries; ++i) {
     const uint64_t base = kLowest + core::RandomBits() % (end - kLowest - count + 1);
     uint64_t port = base;
-    while (port < base + count && IsFree(static_cast<uint16_t>(port))) ++port;
+    while (port < base + count && is_usable(port)) ++port;
     if (port == base + count) return static_cast<uint16_t>(base);
   }
   return Status::Unavailable(fmt::format(

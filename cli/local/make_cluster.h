@@ -60,5 +60,7 @@ core::Status FormatRegionDirectories(const core::ClusterConfig& config,
 // a daemon's port while that is restarted (and one to a dead daemon's port must not be connected to
 // itself).
 core::Result<uint16_t> FindFreePorts(size_t count);
+// Also avoids the ports in `config`, whose processes may be stopped at the moment.
+core::Result<uint16_t> FindFreePorts(const core::ClusterConfig& config, size_t count);
 
 }  // namespace homeport::cli

@@ -192,7 +192,7 @@ Status GiveNodes(const ClusterConfig& config, const RegionConfig& region, size_t
   constexpr int kTries = 10;
   Status written;
   for (int tries = 0; tries < kTries; ++tries) {
-    ASSIGN_OR_RETURN(int port, FindFreePorts(kPortsPerNode * count));
+    ASSIGN_OR_RETURN(int port, FindFreePorts(config, kPortsPerNode * count));
     RegionConfig next = region;
     AddNewNodes(&next, count, &port);
     next.replicas.clear();

@@ -123,7 +123,8 @@ Result<RegionConfig> AddOrFind(const Connection& connection, const Options& opti
   ASSIGN_OR_RETURN(*from, ChooseSource(connection, options));
   uint16_t base_port = options.base_port;
   if (base_port == 0) {
-    ASSIGN_OR_RETURN(base_port, FindFreePorts(PortsPerRegion(options.groups, options.nodes)));
+    ASSIGN_OR_RETURN(base_port,
+                     FindFreePorts(config, PortsPerRegion(options.groups, options.nodes)));
   }
   ASSIGN_OR_RETURN(const Incarnation number, ClaimRegionNumber(config, options.region));
   int port = base_port;

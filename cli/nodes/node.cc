@@ -124,7 +124,7 @@ Result<core::NodeConfig> PlanLocalNode(const RegionAdmin& admin, const std::stri
   }
   if (number == 0) return Status::BadRequest("the region has as many nodes as it may have");
   if (base_port == 0) {
-    ASSIGN_OR_RETURN(base_port, FindFreePorts(kPortsPerNode));
+    ASSIGN_OR_RETURN(base_port, FindFreePorts(admin.config(), kPortsPerNode));
   }
   int port = base_port;
   return NewNode(number, zone, &port);

@@ -208,6 +208,19 @@ TEST_F(MakeClusterTest, GivesEveryRegionItsGroups) {
   EXPECT_EQ((*grants)->groups()[1].id, quorum_queue::GroupId(2));
 }
 
+TEST(FindFreePortsTest, AvoidsThePortsOfStoppedProcesses) {
+  core::ClusterConfig config;
+  for (int port = 10000; port < 65000; port += 100) {
+    core::RegionConfig& region = config.regions.emplace_back();
+    region.api = "127.0.0.1:" + std::to_string(port);
+  }
+  for (int i = 0; i < 30; ++i) {
+    const auto base = FindFreePorts(config, 50);
+    ASSERT_TRUE(base.ok());
+    EXPECT_TRUE(*base % 100 >= 1 && *base % 100 <= 50) << *base;
+  }
+}
+
 TEST(FindFreePortsTest, StaysBelowTheOutgoingOnes) {
   for (int i = 0; i < 20; ++i) {
     const auto base = FindFreePorts(24);
