@@ -77,6 +77,8 @@ Status KeySet::AddPublicKeys(std::string_view text, const std::string& source) {
   if (listed.is_object()) {
     listed = listed.contains("keys") ? nlohmann::json(std::move(listed["keys"]))
                                      : nlohmann::json::array({std::move(listed)});
+  } else if (text.find("-----BEGIN") == text.npos && text.find('{') != text.npos) {
+    return Status::BadRequest(source + " holds no usable key, because it is not a JSON object");
   } else {
     listed = JwksOfPem(text);
   }

@@ -343,6 +343,11 @@ Result<Claims> ClaimsWith(const std::string& patch, const AuthConfig& config = C
   return ReadClaims(PayloadWith(patch), config, kClaimsReadAt);
 }
 
+TEST(KeyFileTest, BrokenJsonIsNamedAsTheCause) {
+  const Status read = KeySet().AddPublicKeys(R"({"keys": [],})", "keys.json");
+  EXPECT_EQ(read.message(), "keys.json holds no usable key, because it is not a JSON object");
+}
+
 TEST(ClaimsTest, AMissingOrWrongClaimIsRefusedByName) {
   const std::vector<std::pair<std::string, std::vector<std::string>>> cases = {
       {"iss", {"null", R"("other")", R"("Issuer")", R"("issuer/")", R"(["issuer"])", "7"}},
