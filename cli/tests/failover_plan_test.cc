@@ -92,7 +92,7 @@ TEST_F(FailoverPlanTest, WhoMayBeAliveIsSaid) {
   facts_.dead[0].accepts_writes = true;
   facts_.dead[0].holds_lease = true;
   const FailoverPlan plan = MakeFailoverPlan(facts_);
-  EXPECT_TRUE(Says(plan, "sh ANSWERS and accepts writes"));
+  EXPECT_TRUE(Says(plan, "sh RESPONDS and accepts writes"));
   EXPECT_TRUE(Says(plan, "region drain sh --to hk"));
   EXPECT_TRUE(Says(plan, "holds its lease"));
 }

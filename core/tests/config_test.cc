@@ -275,11 +275,11 @@ TEST(ConfigTest, ErrorsNameFileKeyAndWhatWasExpected) {
       {With(Good(), "zone = \"a\"", "zone = \"a\"\ngroup = 0"),
        ": key region.sh.replica[1].group: expected an integer from 1 to 85, found 0"},
       {With(Good(), "zone = \"b\"", "zone = \"b\"\ngroup = 2"),
-       ": key region.sh.replica[2].group: expected three replicas of each group, groups ascending, "
-       "found one of 2 after one of 1"},
+       ": key region.sh.replica[2].group: expected three replicas per group, in ascending order "
+       "of groups, found a replica of group 2 after one of group 1"},
       {Good() + GroupText(1, 7300),
-       ": key region.hk.replica[4].group: expected three replicas of each group, groups ascending, "
-       "found one of 1 after one of 1"},
+       ": key region.hk.replica[4].group: expected three replicas per group, in ascending order "
+       "of groups, found a replica of group 1 after one of group 1"},
       {Good() + PathText("ca", "tcp://127.0.0.1:7200", "tcp://wan:1"),
        ": key path[1].from: expected a region of this file, found \"ca\""},
       {Good() + PathText("sh", "tcp://127.0.0.1:7100", "tcp://wan:1"),
