@@ -4,6 +4,7 @@ Arguments select stories by name. Those in SHARED run on one cluster, in that or
 in a network namespace of its own, and is skipped where the test may not create one.
 """
 
+import functools
 import json
 import os
 import pathlib
@@ -11,12 +12,11 @@ import re
 import shutil
 import subprocess
 import sys
-import time
 
 import api_cluster
 import cluster as c
 import issuer
-from secure_cluster import REFUSED, UNAUTHENTICATED, SecureCluster
+from secure_cluster import REFUSED, UNAUTHENTICATED, SecureCluster, run_stories
 
 IN_NAMESPACE = "--in-namespace"
 PRIVATE_TEXT = "words for alice alone"
@@ -324,13 +324,7 @@ def main():
     known = [story.__name__ for story in (*SHARED, exposure)]
     names = sys.argv[1:] or known
     c.check(set(names) <= set(known), f"the stories are {known}")
-
-    def run(stories, *args):
-        for story in stories:
-            if story.__name__ in names:
-                began = time.monotonic()
-                story(*args)
-                print(f"{story.__name__}: done in {time.monotonic() - began:.1f} s", flush=True)
+    run = functools.partial(run_stories, names)
 
     if any(story.__name__ in names for story in SHARED):
         with (issuer.KeyServer() as provider,

@@ -7,12 +7,22 @@ import pathlib
 import re
 import ssl
 import subprocess
+import time
 import tomllib
 
 import api
 import cluster as c
 
 REFUSED, UNAUTHENTICATED = 23, 24  # Exit codes of the CLI.
+
+
+def run_stories(names, stories, *args):
+    """Calls those of `stories` whose names are in `names`."""
+    for story in stories:
+        if story.__name__ in names:
+            began = time.monotonic()
+            story(*args)
+            print(f"{story.__name__}: done in {time.monotonic() - began:.1f} s", flush=True)
 
 
 class SecureCluster(c.Cluster):

@@ -4,6 +4,7 @@ Arguments select stories by name. Those in SHARED run on one cluster, in that or
 """
 
 import contextlib
+import functools
 import itertools
 import pathlib
 import sys
@@ -12,7 +13,7 @@ import time
 import api
 import cluster as c
 import issuer
-from secure_cluster import REFUSED, UNAUTHENTICATED, SecureCluster
+from secure_cluster import REFUSED, UNAUTHENTICATED, SecureCluster, run_stories
 from token_routes import walk
 from token_world import (ENDS_WITHIN_SECONDS, PRIVATE_TEXT, World, check_ends, check_nothing_leaked,
                          check_polls_end)
@@ -417,13 +418,7 @@ def main():
     known = [story.__name__ for story in SHARED + alone]
     names = sys.argv[1:] or [story.__name__ for story in SHARED]
     c.check(set(names) <= set(known), f"the stories are {known}")
-
-    def run(stories, *args):
-        for story in stories:
-            if story.__name__ in names:
-                began = time.monotonic()
-                story(*args)
-                print(f"{story.__name__}: done in {time.monotonic() - began:.1f} s", flush=True)
+    run = functools.partial(run_stories, names)
 
     if any(story.__name__ in names for story in SHARED):
         with SecureCluster(options=["--no-restart"]) as cluster:
