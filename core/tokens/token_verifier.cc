@@ -1,7 +1,8 @@
 #include "core/tokens/token_verifier.h"
 
 #include <sodium/core.h>
-#include <sodium/crypto_generichash.h>
+#include <sodium/crypto_shorthash_siphash24.h>
+#include <sodium/randombytes.h>
 
 #include <filesystem>
 #include <utility>
@@ -29,7 +30,6 @@ void NoteOutcome(const Status& outcome, std::string* last_failure) {
 }  // namespace
 
 Result<std::shared_ptr<TokenVerifier>> TokenVerifier::Open(TokenVerifierOptions options) {
-  CHECK(sodium_init() >= 0, "libsodium starts");
   auto verifier = std::make_shared<TokenVerifier>(std::move(options));
   ASSIGN_OR_RETURN(Sources sources, verifier->ReadFiles());
   RETURN_IF_ERROR(verifier->Use(sources));
@@ -43,6 +43,11 @@ Result<std::shared_ptr<TokenVerifier>> TokenVerifier::Open(TokenVerifierOptions 
   }
   verifier->thread_ = std::thread([self = verifier.get()] { self->Run(); });
   return verifier;
+}
+
+TokenVerifier::TokenVerifier(TokenVerifierOptions options) : options_(std::move(options)) {
+  CHECK(sodium_init() >= 0, "libsodium starts");
+  randombytes_buf(digest_key_.data(), digest_key_.size());
 }
 
 TokenVerifier::~TokenVerifier() {
@@ -64,9 +69,11 @@ Result<ClaimsPtr> TokenVerifier::Verify(std::string_view token) {
     return Unauthenticated(Refusal::kBadToken, "the token has more than 8 KiB");
   }
   Digest digest{};
-  crypto_generichash(reinterpret_cast<unsigned char*>(digest.data()), sizeof digest,
-                     reinterpret_cast<const unsigned char*>(token.data()), token.size(), nullptr,
-                     0);
+  static_assert(sizeof digest == crypto_shorthash_siphashx24_BYTES &&
+                sizeof digest_key_ == crypto_shorthash_siphashx24_KEYBYTES);
+  crypto_shorthash_siphashx24(reinterpret_cast<unsigned char*>(digest.data()),
+                              reinterpret_cast<const unsigned char*>(token.data()), token.size(),
+                              digest_key_.data());
   Remembered forgotten;  // It is freed after the lock is released.
   std::shared_ptr<const KeySet> keys;
   {

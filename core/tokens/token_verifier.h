@@ -35,7 +35,7 @@ class TokenVerifier final : public Authenticator {
  public:
   // Fails if a key file is missing or invalid. It does not wait for the JWKS URL.
   static Result<std::shared_ptr<TokenVerifier>> Open(TokenVerifierOptions options);
-  explicit TokenVerifier(TokenVerifierOptions options) : options_(std::move(options)) {}
+  explicit TokenVerifier(TokenVerifierOptions options);
   ~TokenVerifier() override;
   TokenVerifier(const TokenVerifier&) = delete;
   TokenVerifier& operator=(const TokenVerifier&) = delete;
@@ -48,7 +48,9 @@ class TokenVerifier final : public Authenticator {
   uint64_t signatures_checked() const { return signatures_checked_; }
 
  private:
-  using Digest = std::array<uint64_t, 4>;
+  // SipHash with 128 bits of output. Its key never leaves the process, so nobody can construct a
+  // text with the digest of a valid token.
+  using Digest = std::array<uint64_t, 2>;
   struct DigestHash {
     size_t operator()(const Digest& digest) const { return digest[0]; }
   };
@@ -67,6 +69,7 @@ class TokenVerifier final : public Authenticator {
   void Remember(const Digest& digest, ClaimsPtr claims, Remembered* forgotten);
 
   const TokenVerifierOptions options_;
+  std::array<unsigned char, 16> digest_key_{};
   Sources sources_;  // After Open, only the thread uses it.
   std::atomic<uint64_t> signatures_checked_ = 0;
   std::atomic<bool> has_trouble_ = false;
