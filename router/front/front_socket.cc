@@ -14,7 +14,7 @@ using boost::system::error_code;
 
 namespace {
 
-constexpr size_t kIdleReadBytes = 1 << 10;
+constexpr size_t kIdleReadBytes = 512;
 constexpr size_t kBusyReadBytes = 16 << 10;
 // A client can make TLS produce output by asking for new keys.
 constexpr size_t kUnsentTlsBytesMax = 64 << 10;

@@ -3,7 +3,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core.hpp>
 #include <boost/beast/websocket.hpp>
-#include <deque>
+#include <list>
 #include <unordered_map>
 #include <utility>
 
@@ -182,7 +182,7 @@ class Stream final : public OpenStream, public std::enable_shared_from_this<Stre
   StreamSession session_;
   asio::steady_timer timer_;
   std::unordered_map<uint64_t, uint64_t> numbers_;  // upstream's, by the session's token
-  std::deque<std::string> texts_;
+  std::list<std::string> texts_;  // An empty deque would cost every idle connection 600 bytes.
   core::Instant armed_for_ = core::Instant::max();
   uint64_t limited_ = 0;
   bool writing_ = false;
