@@ -98,6 +98,9 @@ Status Check(const AskStatus&) {
 }  // namespace
 
 core::Status NoAnswer(bool perhaps_written, const std::string& reason) {
+  if (!perhaps_written && !reason.empty()) {
+    return Status::Unavailable("the request to the coordination store failed: " + reason);
+  }
   const core::Status status = NoAnswer(perhaps_written);
   return {status.code(),
           reason.empty() ? status.message() : status.message() + " (" + reason + ")"};

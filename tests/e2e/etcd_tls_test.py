@@ -152,7 +152,7 @@ def users():
         cluster.check_reason("invalid user ID or password",
                              password_file=password_file("wrong", "wrong\n"))
         cluster.check_reason("missing.txt", password_file="missing.txt")
-        cluster.check_reason("permission denied", user="nobody",
+        cluster.check_reason("store failed: .*permission denied", user="nobody",
                              password_file=password_file("nobody", "nobody secret"))
         # With users, etcd's HTTP API refuses every client certificate that has a common name.
         cluster.check_reason("CommonName",
