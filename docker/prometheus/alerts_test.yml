@@ -18,7 +18,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, stream: "hk/0"}
             exp_annotations:
-              summary: "sh lacks entries of hk/0 that are gone at their home"
+              summary: >-
+                Region sh cannot replay stream hk/0 and must be rebuilt.
+              description: >-
+                Leave the region running and keep its directories. Fail it over, rejoin it and fail
+                it back. The stream's home region has trimmed entries that this region lacks,
+                probably because this region was down or cut off past the retention limit. See
+                docs/operations.md#a-region-needs-a-bootstrap.
       - {alertname: RegionNeedsBootstrap, eval_time: 3m, exp_alerts: []}
 
   - name: EntryHeldNowhereSeenByReader
@@ -33,7 +39,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, stream: "hk/0"}
             exp_annotations:
-              summary: "sh finds a committed entry of hk/0 on no replica"
+              summary: >-
+                Region sh cannot find a committed entry of stream hk/0 on any replica.
+              description: >-
+                Start every replica of the region that wrote the stream. If the alert continues,
+                keep all directories: two disks have lost the same entry. A region that lacks the
+                entry stops replaying the stream and must be rebuilt. See
+                docs/operations.md#an-entry-is-on-no-replica.
       - {alertname: EntryHeldNowhereSeenByReader, eval_time: 3m, exp_alerts: []}
 
   - name: EntryHeldNowhere
@@ -48,7 +60,12 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh}
             exp_annotations:
-              summary: "sh: 3 committed entries are on no replica"
+              summary: >-
+                Region sh has committed entries that no replica holds (count: 3).
+              description: >-
+                Start every replica of the region. If the alert continues, keep all directories: two
+                disks have lost the same entries. Another region that lacks them stops replaying
+                their streams and must be rebuilt. See docs/operations.md#an-entry-is-on-no-replica.
       - {alertname: EntryHeldNowhere, eval_time: 3m, exp_alerts: []}
 
   - name: NoQuorum
@@ -65,7 +82,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: no_quorum}
             exp_annotations:
-              summary: "sh commits nothing: fewer than 2 of 3 replicas confirm its writes"
+              summary: >-
+                Region sh cannot commit writes, because fewer than two of three replicas confirm
+                them.
+              description: >-
+                Run `homeport status`, and start the replicas that it names. They are probably down
+                or unreachable. No acknowledged write is lost. See
+                docs/operations.md#a-replica-is-down.
       - {alertname: NoQuorum, eval_time: 3m, exp_alerts: []}
 
   - name: ReplicasFull
@@ -82,7 +105,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: replicas_full}
             exp_annotations:
-              summary: "sh commits nothing: the disks of its replicas are full"
+              summary: >-
+                Region sh refuses writes, because its replicas' disks are full or nearly full.
+              description: >-
+                Free or add space on those disks; the region then resumes by itself. In a region
+                with nodes, also start any node that is down, because it holds back trimming. Such a
+                region already refuses writes when less than a fifth of the space is free. See
+                docs/operations.md#a-disk-is-full.
       - {alertname: ReplicasFull, eval_time: 3m, exp_alerts: []}
 
   - name: StoreFailing
@@ -99,7 +128,12 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: store_failing}
             exp_annotations:
-              summary: "sh cannot write its row store: the disk is full or failing"
+              summary: >-
+                Region sh cannot write to its row store.
+              description: >-
+                Read the error in `homeport status`. Then free space, raise the quota or the
+                open-file limit, or repair the disk, which is probably full or failing. If the
+                process has exited, start it again. See docs/operations.md#the-row-store-fails.
       - {alertname: StoreFailing, eval_time: 3m, exp_alerts: []}
 
   - name: RelayLogFull
@@ -116,7 +150,12 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: relay_log_full}
             exp_annotations:
-              summary: "sh applies no writes of other regions: the relay log's disk is full"
+              summary: >-
+                Region sh cannot apply other regions' writes, because the disk of its relay log is
+                full.
+              description: >-
+                Free space on that disk. The region then resumes by itself, and nothing is lost. See
+                docs/operations.md#a-disk-is-full.
       - {alertname: RelayLogFull, eval_time: 3m, exp_alerts: []}
 
   - name: LeaseLost
@@ -133,7 +172,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: lease_lost}
             exp_annotations:
-              summary: "sh refuses all writes: it does not hold its lease"
+              summary: >-
+                Region sh refuses all writes, because it does not hold its lease.
+              description: >-
+                Run `homeport coordination status`, and restore the coordination store or the
+                network path to it. The region probably cannot reach that store to renew its lease,
+                and recovers by itself when it can. Never restore the coordination store from a
+                backup. See docs/operations.md#the-coordination-store-is-unreachable.
       - {alertname: LeaseLost, eval_time: 3m, exp_alerts: []}
 
   - name: LoopStuck
@@ -150,7 +195,12 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: loop_stuck}
             exp_annotations:
-              summary: "sh serves nothing: its event loop is stuck"
+              summary: >-
+                A daemon or node of region sh serves no requests, because its event loop is blocked.
+              description: >-
+                Check its machine for a disk that hangs and for a lack of memory or CPU. If the
+                event loop does not resume, kill the process and start it again. It does not exit by
+                itself. See docs/operations.md#a-daemon-is-stuck.
       - {alertname: LoopStuck, eval_time: 3m, exp_alerts: []}
 
   - name: ClockFault
@@ -167,7 +217,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: clock}
             exp_annotations:
-              summary: "sh has seen a wall clock jump or disagree, and delays the deletion of old data"
+              summary: >-
+                Region sh has detected a wall clock that jumped or is ahead of its own.
+              description: >-
+                Read the detail in `homeport status`, and correct the clock that is wrong. No
+                restart is needed, and the alert ends within an hour. The region keeps serving, but
+                delays the deletion of old data. If the region was down for more than a day, this
+                alert needs no action. See docs/operations.md#a-clock-is-wrong.
       - {alertname: ClockFault, eval_time: 3m, exp_alerts: []}
 
   - name: NoAnswer
@@ -182,7 +238,12 @@ tests:
         exp_alerts:
           - exp_labels: {job: replica, region: sh, instance: "sh-1:7111"}
             exp_annotations:
-              summary: "replica of sh at sh-1:7111 does not answer"
+              summary: >-
+                Prometheus cannot scrape sh-1:7111 (job replica, region sh).
+              description: >-
+                Run `homeport status`, and start the process if it is down. If it is running, check
+                the network and the address and TLS settings that Prometheus uses for it. See
+                docs/operations.md#when-something-fails.
       - {alertname: NoAnswer, eval_time: 3m, exp_alerts: []}
 
   - name: RegionNotReady
@@ -197,7 +258,12 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh}
             exp_annotations:
-              summary: "sh does not serve all its users"
+              summary: >-
+                Region sh is not ready to serve all its users.
+              description: >-
+                Read `/readyz` of the daemon or node, which gives the reason. For example, a shard
+                may be waiting for its replicas after a start. See
+                docs/operations.md#when-something-fails.
       - {alertname: RegionNotReady, eval_time: 3m, exp_alerts: []}
 
   - name: NoWrites
@@ -212,7 +278,11 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh}
             exp_annotations:
-              summary: "sh cannot commit or apply writes; homeport status gives the cause"
+              summary: >-
+                Region sh cannot commit or apply writes.
+              description: >-
+                Run `homeport status`, which names the cause: replicas that are down, a full or
+                failing disk, a lost lease or a blocked event loop. See docs/monitoring.md#problems.
       - {alertname: NoWrites, eval_time: 3m, exp_alerts: []}
 
   - name: RegionBehind
@@ -227,7 +297,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, from: hk}
             exp_annotations:
-              summary: "sh is 31 s behind hk"
+              summary: >-
+                Replication from region hk to region sh lags by 31 s.
+              description: >-
+                Run `homeport status`. Start region hk if it is down, or repair the network between
+                the two regions, which is probably cut or slow. Region sh then catches up by itself,
+                provided that it has not passed the retention limit. See
+                docs/operations.md#a-region-is-cut-off.
       - {alertname: RegionBehind, eval_time: 3m, exp_alerts: []}
 
   - name: RegionAway
@@ -242,7 +318,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, from: hk}
             exp_annotations:
-              summary: "sh no longer keeps entries for hk"
+              summary: >-
+                Region sh no longer retains entries for region hk, which is past the retention
+                limit.
+              description: >-
+                Bring region hk back at once. It has probably been down or cut off for too long. It
+                may still find all the entries that it needs; if not, it must be rebuilt. See
+                docs/operations.md#a-region-needs-a-bootstrap.
       - {alertname: RegionAway, eval_time: 3m, exp_alerts: []}
 
   - name: NodeDown
@@ -259,7 +341,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, node: "2", instance: "10.77.1.11:7101"}
             exp_annotations:
-              summary: "node 2 of sh sends no heartbeats to 10.77.1.11:7101"
+              summary: >-
+                The node at 10.77.1.11:7101 receives no heartbeats from node 2 of region sh.
+              description: >-
+                Run `homeport node list sh` to check that the other nodes serve all shards. Then
+                start node 2 or repair its network: the node or its zone is probably down or cut
+                off. Stop nothing in another zone until `homeport zone check` passes for that zone.
+                See docs/zones.md#a-node-or-a-zone-is-down.
       - {alertname: NodeDown, eval_time: 3m, exp_alerts: []}
 
   - name: NodeBehind
@@ -276,13 +364,19 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, node: "2"}
             exp_annotations:
-              summary: "node 2 of sh is 10001 entries behind"
+              summary: >-
+                Node 2 of region sh has not yet applied 10001 committed entries.
+              description: >-
+                Check the node's machine for a slow disk or a lack of CPU. If the node is the
+                primary of some shards, drain it until it has caught up. See
+                docs/zones.md#a-node-is-behind.
       - {alertname: NodeBehind, eval_time: 3m, exp_alerts: []}
 
   - name: RegionalStoreDown
     interval: 1m
     input_series:
-      - series: homeport_region_problem{region="sh", cause="regional_store", instance="10.77.1.11:7101"}
+      - series:
+          homeport_region_problem{region="sh", cause="regional_store", instance="10.77.1.11:7101"}
         values: 0 1 1 0
       - series: homeport_region_problem{region="sh", cause="clock", instance="10.77.1.11:7101"}
         values: 0 1 1 0
@@ -293,7 +387,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: regional_store, instance: "10.77.1.11:7101"}
             exp_annotations:
-              summary: "the node of sh at 10.77.1.11:7101 cannot use the regional store"
+              summary: >-
+                The node at 10.77.1.11:7101 cannot use the regional store of region sh.
+              description: >-
+                Start the store's etcd members until a majority is up, or repair the network path to
+                them. Never restore etcd from a backup. Do not restart any node or replica until the
+                nodes log `regional_store_ok`. The region keeps serving meanwhile. See
+                docs/zones.md#the-regional-store-is-down.
       - {alertname: RegionalStoreDown, eval_time: 3m, exp_alerts: []}
 
   - name: ReplicaFull
@@ -308,7 +408,12 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, replica: "2"}
             exp_annotations:
-              summary: "replica 2 of sh refuses entries: its disk is full"
+              summary: >-
+                Replica 2 of region sh refuses entries, because its disk is full.
+              description: >-
+                Free space on that disk; the replica then resumes by itself. Clients do not notice
+                one full replica, but a replica group with two full replicas cannot commit. See
+                docs/operations.md#a-disk-is-full.
       - {alertname: ReplicaFull, eval_time: 3m, exp_alerts: []}
 
   - name: ReplicaWaits
@@ -323,14 +428,22 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh}
             exp_annotations:
-              summary: "2 replicas of sh answer and take no part"
+              summary: >-
+                Region sh has replicas that respond but are not admitted (count: 2).
+              description: >-
+                Run `homeport queue status` to find the waiting replicas, and keep the others up. A
+                waiting replica takes no part in commits. If its directory was restored from a
+                backup, it is refilled from the other two automatically. If the daemon logs
+                `lives_are_older`, put the daemon's most recent directory back. See
+                docs/operations.md#a-directory-was-restored-from-a-backup.
       - {alertname: ReplicaWaits, eval_time: 3m, exp_alerts: []}
 
   - name: HomeportCertificateExpiresSoon
     interval: 1m
     input_series:
       # The first expires at 14 days and 59 s, and is renewed at 3m. The second expires at 15 days.
-      - series: homeport_tls_expiry_timestamp_seconds{certificate="process", instance="10.77.1.11:7101"}
+      - series:
+          homeport_tls_expiry_timestamp_seconds{certificate="process", instance="10.77.1.11:7101"}
         values: 1209659 1209659 1209659 31536000
       - series: homeport_tls_expiry_timestamp_seconds{certificate="ca", instance="10.77.1.11:7101"}
         values: 1296000x3
@@ -341,7 +454,13 @@ tests:
         exp_alerts:
           - exp_labels: {certificate: process, instance: "10.77.1.11:7101"}
             exp_annotations:
-              summary: "the process certificate of 10.77.1.11:7101 has less than 14 days left"
+              summary: >-
+                The `process` certificate of 10.77.1.11:7101 has less than 14 days of validity left.
+              description: >-
+                For a `process` certificate, run `homeport cert renew` and copy the new files to the
+                servers. For `ca`, rotate the CA. For `api`, get a new certificate from its issuer.
+                TLS connections cannot be opened with an expired certificate. See
+                docs/security_runbooks.md#renewing-certificates.
       - {alertname: HomeportCertificateExpiresSoon, eval_time: 3m, exp_alerts: []}
 
   - name: HomeportTlsFilesInvalid
@@ -356,7 +475,13 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "10.77.1.11:7101"}
             exp_annotations:
-              summary: "10.77.1.11:7101 cannot use its new TLS files, and would not start with them"
+              summary: >-
+                The process at 10.77.1.11:7101 cannot use its new TLS files.
+              description: >-
+                Read the reason in the log event `tls_not_reloaded`, and correct the file. For
+                example, a certificate may have been copied without its key. Do not restart the
+                process first: it runs on its old files, and cannot start with the new ones. See
+                docs/security_runbooks.md#renewing-certificates.
       - {alertname: HomeportTlsFilesInvalid, eval_time: 3m, exp_alerts: []}
 
   - name: HomeportTokenKeysStale
@@ -371,7 +496,13 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "10.77.1.11:7101"}
             exp_annotations:
-              summary: "10.77.1.11:7101 cannot update the keys that verify tokens"
+              summary: >-
+                The process at 10.77.1.11:7101 cannot update the keys that verify tokens.
+              description: >-
+                Read the reason in the log event `token_keys_not_updated`, and correct the `keys`
+                file or restore access to `jwks_url`. Do not rotate the keys until this alert has
+                ended, because the process still uses the old ones. See
+                docs/security_runbooks.md#rotating-the-token-keys.
       - {alertname: HomeportTokenKeysStale, eval_time: 3m, exp_alerts: []}
 
   - name: HomeportAuditRecordsLost
@@ -387,5 +518,10 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "10.77.1.11:7101"}
             exp_annotations:
-              summary: "10.77.1.11:7101 has lost audit records in the last 15 minutes"
+              summary: >-
+                The process at 10.77.1.11:7101 has dropped audit records in the last 15 minutes.
+              description: >-
+                Read the reason in the log event `audit_not_written`, and free space or repair the
+                disk of the audit log. That disk is probably full or failing. See
+                docs/security.md#the-audit-log.
       - {alertname: HomeportAuditRecordsLost, eval_time: 16m, exp_alerts: []}
