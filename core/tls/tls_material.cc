@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <utility>
@@ -39,6 +40,9 @@ Status AddAuthorities(const TlsFiles& files, TlsMaterial* material) {
   ASSIGN_OR_RETURN(const auto authorities,
                    openssl::ParseCertificates(material->texts.ca, files.ca));
   for (const openssl::Certificate& authority : authorities) {
+    // This decodes the certificate's extensions now. Otherwise the first handshake does, and
+    // publishes them to other threads in a way that ThreadSanitizer cannot see.
+    X509_check_purpose(authority.get(), -1, 0);
     X509_STORE_add_cert(SSL_CTX_get_cert_store(material->context.get()), authority.get());
   }
   return {};
