@@ -234,7 +234,7 @@ TEST_F(TlsRouterTest, APeerWithoutACertificateKeepsOnlyARoutingIdThatProvesItsel
   EXPECT_EQ(Request(Connect(anonymous, "sealed")).peer, "sealed");
 }
 
-TEST_F(TlsRouterTest, AStrangerMaySendOnlySoMuchUntilItIsVouchedFor) {
+TEST_F(TlsRouterTest, APeerMaySendOnlySoMuchUntilItIsAuthenticated) {
   options_.proof = PeerProof::kByOwner;
   options_.stranger_bytes_max = 32 << 10;
   Listen();
@@ -254,7 +254,7 @@ TEST_F(TlsRouterTest, AStrangerMaySendOnlySoMuchUntilItIsVouchedFor) {
   EXPECT_TRUE(arrivals_.empty());
 }
 
-TEST_F(TlsRouterTest, AStrangerThatDoesNotAuthenticateInTimeIsClosed) {
+TEST_F(TlsRouterTest, APeerThatDoesNotAuthenticateInTimeIsClosed) {
   options_.handshake_max = std::chrono::milliseconds(20);
   Listen();
   Connect(OpenWithoutCertificate())->is_silent = true;
@@ -262,7 +262,7 @@ TEST_F(TlsRouterTest, AStrangerThatDoesNotAuthenticateInTimeIsClosed) {
   EXPECT_EQ(router_->connections(), 0U);
 }
 
-TEST_F(TlsRouterTest, SilentStrangersAreLimitedInNumberAndLockNobodyOut) {
+TEST_F(TlsRouterTest, SilentPeersAreLimitedInNumberAndLockNobodyOut) {
   options_.strangers_max = 1;
   options_.handshake_max = std::chrono::hours(1);
   Listen();
@@ -276,16 +276,16 @@ TEST_F(TlsRouterTest, SilentStrangersAreLimitedInNumberAndLockNobodyOut) {
 TEST(StrangerListTest, OffersOnlyItsOldestForEvictionAndNoneThatIsYoung) {
   const Instant start(std::chrono::seconds(100));
   const Duration age = StrangerList::kEvictedAfter;
-  StrangerList strangers(2);
-  strangers.Add(1, start);
-  EXPECT_FALSE(strangers.full());
-  strangers.Add(2, start + age);
-  EXPECT_TRUE(strangers.full());
-  EXPECT_FALSE(strangers.OldestOver(age, start + age - Duration(1)).has_value());
-  EXPECT_EQ(strangers.OldestOver(age, start + age).value_or(0), 1U);
-  strangers.Remove(1);
-  EXPECT_FALSE(strangers.full());
-  EXPECT_FALSE(strangers.OldestOver(age, start + age).has_value());
+  StrangerList unauthenticated(2);
+  unauthenticated.Add(1, start);
+  EXPECT_FALSE(unauthenticated.full());
+  unauthenticated.Add(2, start + age);
+  EXPECT_TRUE(unauthenticated.full());
+  EXPECT_FALSE(unauthenticated.OldestOver(age, start + age - Duration(1)).has_value());
+  EXPECT_EQ(unauthenticated.OldestOver(age, start + age).value_or(0), 1U);
+  unauthenticated.Remove(1);
+  EXPECT_FALSE(unauthenticated.full());
+  EXPECT_FALSE(unauthenticated.OldestOver(age, start + age).has_value());
 }
 
 }  // namespace
