@@ -60,6 +60,7 @@ endforeach()
 
 configure_package_config_file(cmake/HomeportConfig.cmake.in ${CMAKE_BINARY_DIR}/HomeportConfig.cmake
   INSTALL_DESTINATION ${package_dir})
-write_basic_package_version_file(${CMAKE_BINARY_DIR}/HomeportConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(${CMAKE_BINARY_DIR}/HomeportConfigVersion.cmake
+  COMPATIBILITY AnyNewerVersion)
 install(FILES ${CMAKE_BINARY_DIR}/HomeportConfig.cmake ${CMAKE_BINARY_DIR}/HomeportConfigVersion.cmake
   DESTINATION ${package_dir} COMPONENT queue)
