@@ -25,6 +25,13 @@ build: configure  ## build/bin/homeport, homeportd, and homeport-wan for tests
 demo: build  ## Three regions on this machine, a story through them, and a check
 	@$(BUILD)/bin/homeport demo
 
+# The Debian revision of the packages. Raise it to ship a new build of the same version.
+DEB_REVISION := 1
+.PHONY: deb
+deb: build  ## The Debian 12 packages homeport and libhomeport-dev, in build/packages
+	@scripts/install-deps.sh binutils dpkg-dev
+	@python3 -B packaging/build_deb.py --build $(BUILD) --revision $(DEB_REVISION)
+
 # ---- The two tiers of tests: CONTRIBUTING.md.
 .PHONY: test test-all test-release test-fuzz test-asan test-tsan test-deps test-programs
 # A regular expression: run the tests whose names match it, whatever their tier.
@@ -44,9 +51,9 @@ test: test-programs  ## The fast tier, which CI runs; TESTS=REGEX runs only the 
 	@$(RUN_TESTS) fast --build $(BUILD)
 
 # The parts run one after the other, and a failure does not stop the later ones.
-test-all:  ## Everything: the four targets below, runbooks, upgrade-test and docker-test
+test-all:  ## Everything: lint, the four targets below, runbooks and every target named *-test
 	@$(MAKE) --no-print-directory --keep-going --jobs=1 lint test-release test-fuzz test-asan test-tsan \
-	  runbooks upgrade-test docker-test FROM=$(RELEASE) SCENARIOS=all
+	  runbooks upgrade-test deb-test install-test helm-test docker-test FROM=$(RELEASE) SCENARIOS=all
 
 test-release: test-programs  ## The fast and the slow tests of the release build
 	@command -v npm >/dev/null || scripts/install-deps.sh nodejs npm
@@ -108,6 +115,17 @@ upgrade-test: build  ## A rolling upgrade from an earlier commit's programs, und
 .PHONY: runbooks
 runbooks: build  ## The runbooks of docs/operations.md, by hand, as over several machines
 	@HOMEPORT_BIN=$(CURDIR)/build/bin python3 -B tests/e2e/runbooks.py
+
+.PHONY: deb-test install-test helm-test
+deb-test: deb  ## The packages on a fresh Debian 12 under systemd; needs root
+	@scripts/install-deps.sh debootstrap systemd-container
+	@python3 -B tests/packaging/deb_test.py $(BUILD)/packages
+
+install-test: deps  ## Build and install a fresh clone of the last commit
+	@python3 -B tests/packaging/source_install_test.py
+
+helm-test: build  ## The Helm chart
+	@python3 -B tests/kubernetes/chart_test.py
 
 # Where root is needed: an engine, and containers' addresses.
 ENGINE = docker/engine.sh

@@ -9,8 +9,11 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 cmake --install "$1" --prefix "$work/installed" >/dev/null
-"$work/installed/bin/homeport" --version
-"$work/installed/bin/homeportd" --version
+version=$(sed -n 's/.*kVersion = "\(.*\)".*/\1/p' "$example/../../core/version.h")
+for program in homeport homeportd; do
+  "$work/installed/bin/$program" --version | grep -Fx "$program $version"
+done
+grep -F "set(PACKAGE_VERSION \"$version\")" "$work"/installed/lib*/cmake/Homeport/*ConfigVersion.cmake
 
 cp -r "$example" "$work/example"
 cmake -S "$work/example" -B "$work/build" -DCMAKE_PREFIX_PATH="$work/installed" -DCMAKE_CXX_COMPILER="$2"
