@@ -1,8 +1,9 @@
-homeport_folder(COLD EXCEPT main.cc homeportd.cc coordinator.cc daemon_security.cc daemon_signals.cc
-  USES cli/admin cli/bench cli/failover cli/messaging cli/nodes)
+set(daemon_sources homeportd.cc coordinator.cc daemon_notify.cc daemon_region.cc daemon_security.cc
+  daemon_signals.cc)
+homeport_folder(COLD EXCEPT main.cc ${daemon_sources}
+  USES cli/admin cli/backup cli/bench cli/failover cli/messaging cli/nodes cli/upgrade)
 homeport_program(homeport main.cc USES cli)
 
 # homeportd-planted links the same main function.
-homeport_library(daemon_main homeportd.cc coordinator.cc daemon_security.cc daemon_signals.cc COLD
-  USES core/tokens cli/common daemon/node)
+homeport_library(daemon_main ${daemon_sources} COLD USES core/tokens cli/common daemon/node)
 homeport_program(homeportd ${HOMEPORT_EMPTY_SOURCE} USES daemon_main)

@@ -77,6 +77,13 @@ DaemonSignals::~DaemonSignals() {
   thread_.join();
 }
 
+bool DaemonSignals::Resume() {
+  stop_ = false;
+  if (!is_signalled_) return true;
+  stop_ = true;
+  return false;
+}
+
 void DaemonSignals::Run() {
   const timespec look_at_files_every = {0, 500'000'000};
   while (true) {
@@ -90,6 +97,7 @@ void DaemonSignals::Run() {
       continue;
     }
     core::LogInfo("stopping", {{"signal", ::strsignal(signal)}});
+    is_signalled_ = true;
     stop_ = true;
     stop_.notify_all();
   }

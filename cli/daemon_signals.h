@@ -21,12 +21,17 @@ class DaemonSignals {
   DaemonSignals& operator=(const DaemonSignals&) = delete;
 
   const std::atomic<bool>& stop() const { return stop_; }
+  // Sets stop() without ending the process. Thread safe.
+  void Interrupt() { stop_ = true; }
+  // Clears stop() and returns true, unless a signal has asked the process to end.
+  bool Resume();
 
  private:
   void Run();
 
   sigset_t handled_{};
   std::atomic<bool> stop_{false};
+  std::atomic<bool> is_signalled_{false};
   std::atomic<bool> is_done_{false};
   std::thread thread_;
 };

@@ -15,7 +15,10 @@
 
 #include "cli/common/http_get.h"
 #include "cli/common/output.h"
+#include "cli/common/verbs.h"
 #include "cli/coordinator.h"
+#include "cli/daemon_notify.h"
+#include "cli/daemon_region.h"
 #include "cli/daemon_security.h"
 #include "cli/daemon_signals.h"
 #include "core/config/config.h"
@@ -25,11 +28,7 @@
 #include "core/net/socket.h"
 #include "core/os/http.h"
 #include "core/version.h"
-#include "daemon/bootstrap/bootstrap.h"
-#include "daemon/node/serve_node.h"
 #include "daemon/region/region_directory.h"
-#include "daemon/region/region_host.h"
-#include "daemon/tail/tail_host.h"
 #include "quorum_queue/server/replica_server.h"
 #include "router/front/gateway_host.h"
 
@@ -41,6 +40,7 @@ using core::Status;
 
 struct DaemonOptions {
   std::string config;
+  std::string process;
   std::string region;
   std::string role = "all";
   int replica = 0;
@@ -314,15 +314,36 @@ Status SecureProcess(const DaemonOptions& options, const core::ClusterConfig& co
   return {};
 }
 
-Status Serve(const DaemonOptions& options) {
-  std::string role = options.role;
+// Turns --process into the options that it stands for.
+Status ChooseProcess(const core::ClusterConfig& config, DaemonOptions* options, bool* is_removed) {
+  for (const core::ProcessInfo& process : core::ProcessesOf(config)) {
+    if (process.Name() != options->process || process.role == core::Role::kGateway) continue;
+    const bool is_node = process.role == core::Role::kNode;
+    options->role = is_node && process.number == 0 ? "region" : core::RoleName(process.role);
+    (is_node ? options->node : options->replica) = process.number;
+    for (const core::RegionConfig& region : config.regions) {
+      if (region.DirectoryName() == process.region) options->region = region.name;
+    }
+    return {};
+  }
+  *is_removed = true;
+  return Status::BadRequest(
+      fmt::format("--process {}: {} has no such process; `homeport status` lists their names",
+                  options->process, config.file));
+}
+
+Status Serve(DaemonOptions options, bool* is_removed) {
+  std::string role = options.process.empty() ? options.role : options.process;
   if (!options.region.empty()) role += '-' + options.region;
   if (options.replica > 0) role += fmt::format("-{}", options.replica);
   if (options.node > 0) role += fmt::format("-{}", options.node);
   core::StartLog(options.log_level, options.log_file, role);
   LogCrashes(options.log_file, role);
-  const DaemonSignals signals;  // before any other thread: they inherit what is blocked
+  DaemonSignals signals;  // before any other thread: they inherit what is blocked
   ASSIGN_OR_RETURN(core::ClusterConfig config, core::LoadClusterConfig(options.config));
+  if (!options.process.empty()) RETURN_IF_ERROR(ChooseProcess(config, &options, is_removed));
+  PublishVersion(config);
+  const ServiceNotifier notifier;
   const bool is_coordinator = options.role == "coordinator";
   RETURN_IF_ERROR(is_coordinator ? CheckCoordinator(options) : CheckOptions(options, config));
   RaiseDescriptorLimit();
@@ -340,8 +361,8 @@ Status Serve(const DaemonOptions& options) {
     return {};
   }
   if (options.role == "node") {
-    return router::ServeNode(context, config, region.name, static_cast<uint8_t>(options.node),
-                             signals.stop());
+    return ServeRegion(context, config, region.incarnation, static_cast<uint8_t>(options.node),
+                       &signals, is_removed);
   }
   std::vector<std::unique_ptr<ReplicaHost>> replicas;  // stopped last
   for (size_t i = 0; i < region.replicas.size(); ++i) {
@@ -353,14 +374,7 @@ Status Serve(const DaemonOptions& options) {
     signals.stop().wait(false);
     return {};
   }
-  const Status begun = router::Bootstrap(context, config, region, signals.stop());
-  if (signals.stop()) return {};
-  RETURN_IF_ERROR(begun);
-  const auto host = router::RegionHost::Open(context, {config, region.name});
-  if (host.ok()) return (*host)->Run(signals.stop());
-  if (host.status().code() != core::Code::kFenced) return host.status();
-  // It was taken over: what only its disks have is wanted all the same.
-  return router::ServeTail(context, config, region, host.status().message(), signals.stop());
+  return ServeRegion(context, config, region.incarnation, 0, &signals, is_removed);
 }
 
 int Run(int argc, char** argv) {
@@ -371,14 +385,16 @@ int Run(int argc, char** argv) {
       ->envname("HOMEPORT_CONFIG")
       ->required()
       ->type_name("FILE");
-  app.add_option("--region", options.region, "The region that this process belongs to")
-      ->type_name("REGION");
-  app.add_option("--role", options.role,
-                 "What to run: `all` (a region's daemon and its replicas; the default),\n"
-                 "`region` (only the daemon), `node` (one of a region's nodes), `replica`\n"
-                 "(one replica), `gateway` (a stateless gateway) or `coordinator` (the\n"
-                 "embedded coordination store, or with --region that region's store)")
-      ->check(flags::IsMember({"all", "region", "node", "replica", "gateway", "coordinator"}));
+  const flags::Option* region =
+      app.add_option("--region", options.region, "The region that this process belongs to")
+          ->type_name("REGION");
+  const flags::Option* role =
+      app.add_option("--role", options.role,
+                     "What to run: `all` (a region's daemon and its replicas; the default),\n"
+                     "`region` (only the daemon), `node` (one of a region's nodes), `replica`\n"
+                     "(one replica), `gateway` (a stateless gateway) or `coordinator` (the\n"
+                     "embedded coordination store, or with --region that region's store)")
+          ->check(flags::IsMember({"all", "region", "node", "replica", "gateway", "coordinator"}));
   app.add_option("--node", options.node, "With --role node, the node's number");
   app.add_option("--gateway", options.gateway,
                  "With --role gateway, the endpoint for ZeroMQ clients")
@@ -406,6 +422,11 @@ int Run(int argc, char** argv) {
                      "restore it from the other two replicas. If DISK is the id of the disk\n"
                      "in the existing directory, that directory is moved aside first");
   replace->expected(0, 1)->type_name("DISK");
+  flags::Option* process =
+      app.add_option("--process", options.process,
+                     "Run the process with this name, such as sh-node-1, instead of naming\n"
+                     "its region, role and number");
+  process->type_name("NAME")->excludes(region)->excludes(role);
   app.add_option("--log-level", options.log_level, "The lowest severity to log (default: info)")
       ->check(flags::IsMember({"debug", "info", "warn", "error"}));
   app.add_option("--log-file", options.log_file,
@@ -414,7 +435,8 @@ int Run(int argc, char** argv) {
   app.example("homeportd --config /etc/homeport/cluster.toml --region sh");
   if (const auto exit_code = app.Parse(argc, argv)) return *exit_code;
   options.replace = replace->count() > 0;
-  const Status status = Serve(options);
+  bool is_removed = false;
+  const Status status = Serve(options, &is_removed);
   core::SetProcessSecurity({});  // This writes the rest of the audit log.
   if (status.ok()) {
     core::LogInfo("stopped", {});
@@ -423,7 +445,7 @@ int Run(int argc, char** argv) {
   core::LogError("ended",
                  {{"code", std::string(core::CodeName(status.code()))}, {"why", status.message()}});
   Say(fmt::format("homeportd: {}", status.ToString()));
-  return core::ExitCode(status.code());
+  return is_removed ? kExitNotInCluster : core::ExitCode(status.code());
 }
 
 }  // namespace

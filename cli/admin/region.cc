@@ -390,6 +390,7 @@ void AddRegion(CommandLine& line) {
   })->example("homeport region unblock sh");
   AddRegionAdd(line, noun);
   AddRegionMake(line, noun);
+  AddRegionRemove(line, noun);
   AddRegionKill(line, noun);
   AddFailover(line, noun);
   AddRejoin(line, noun);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <future>
 #include <set>
 #include <thread>
 
@@ -11,6 +12,7 @@
 #include "cli/admin/status_problems.h"
 #include "cli/common/region_orders.h"
 #include "cli/common/verbs.h"
+#include "cli/common/versions.h"
 #include "cli/local/up_state.h"
 #include "core/config/processes.h"
 #include "core/messaging/model/operations.h"
@@ -119,7 +121,8 @@ Json StreamsOf(const ClusterConfig& config, const std::vector<RegionProbe>& prob
 }
 
 void PrintAsJson(const ClusterConfig& config, const std::vector<RegionProbe>& probes,
-                 const std::vector<ClusterProblem>& problems, const std::optional<UpState>& up) {
+                 const std::vector<ClusterProblem>& problems, const std::optional<UpState>& up,
+                 const std::vector<ProcessVersion>& versions) {
   Json json = {
       {"cluster", config.cluster}, {"shard_count", config.shards}, {"regions", Json::array()}};
   for (size_t i = 0; i < probes.size(); ++i)
@@ -138,7 +141,7 @@ void PrintAsJson(const ClusterConfig& config, const std::vector<RegionProbe>& pr
   }
   for (const core::RegionState& state : OrdersOf(probes)) {
     const auto* of = config.FindRegion(state.region);
-    if (of == nullptr) continue;
+    if (of == nullptr || config.IsRemoved(state.region)) continue;
     const auto i = static_cast<size_t>(of - config.regions.data());
     json["regions"][i]["orders"].push_back(cli::ToJson(config, state));
   }
@@ -159,6 +162,10 @@ void PrintAsJson(const ClusterConfig& config, const std::vector<RegionProbe>& pr
          {"detail", problem.detail}});
   }
   json["warnings"] = WarningsOf(config);
+  json["versions"] = Json::array();
+  for (const ProcessVersion& one : versions) json["versions"].push_back(one.ToJson());
+  json["configs_agree"] =
+      std::ranges::all_of(versions, [](const ProcessVersion& one) { return one.differs.empty(); });
   if (up) json["processes"] = ToJson(up->processes);
   PrintJson(json);
 }
@@ -235,7 +242,8 @@ void PrintRegions(const ClusterConfig& config, const std::vector<RegionProbe>& p
 }
 
 void PrintAsTable(const ClusterConfig& config, const std::vector<RegionProbe>& probes,
-                  const std::vector<ClusterProblem>& problems, const std::optional<UpState>& up) {
+                  const std::vector<ClusterProblem>& problems, const std::optional<UpState>& up,
+                  const std::vector<ProcessVersion>& versions) {
   PrintRegions(config, probes, problems);
   Table nodes = NewNodeTable();
   const core::Takeovers takeovers = TakeoversOf(probes);
@@ -257,6 +265,8 @@ void PrintAsTable(const ClusterConfig& config, const std::vector<RegionProbe>& p
     PrintLine("");
     lags.Print();
   }
+  PrintLine("");
+  PrintVersions(versions);
   if (!up) return;
   Table processes({"PROCESS", "REGION", "REPLICA", "PID", "RESTARTS"});
   for (const UpProcess& process : up->processes) {
@@ -273,6 +283,7 @@ void PrintAsTable(const ClusterConfig& config, const std::vector<RegionProbe>& p
 int Show(const Globals& globals, bool check) {
   const auto config = LoadCluster(globals);
   if (!config.ok()) return PrintError("status", config.status());
+  auto versions = std::async(std::launch::async, AskVersions, std::cref(*config));
   std::vector<RegionProbe> probes = ProbeAll(globals, *config);
   // The first entries after an idle time look late until they are applied, so lag must persist.
   const auto is_lag = [](const ClusterProblem& problem) { return problem.cause == "lag"; };
@@ -292,8 +303,8 @@ int Show(const Globals& globals, bool check) {
       problems.push_back(std::move(problem));
     }
   }
-  globals.format == Format::kJson ? PrintAsJson(*config, probes, problems, up)
-                                  : PrintAsTable(*config, probes, problems, up);
+  globals.format == Format::kJson ? PrintAsJson(*config, probes, problems, up, versions.get())
+                                  : PrintAsTable(*config, probes, problems, up, versions.get());
   if (!check || problems.empty()) return kExitOk;
   Say(fmt::format("homeport: an operator is needed: {}{}", problems[0].detail,
                   problems.size() > 1 ? fmt::format(" (and {} more)", problems.size() - 1) : ""));

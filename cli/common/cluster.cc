@@ -45,6 +45,10 @@ Result<std::string> FindConfigFile(const Globals& globals) {
   if (file.empty()) {
     if (const char* named = std::getenv("HOMEPORT_CONFIG")) file = named;
   }
+  if (const std::string installed = fmt::format("{}/{}", kHostDirectory, kConfigName);
+      file.empty() && core::Exists(installed)) {
+    file = installed;
+  }
   if (file.empty()) {
     return Status::BadRequest(
         "no cluster was named; use --data DIR, --config FILE or the environment variable "

@@ -32,9 +32,11 @@ struct Globals {
 };
 
 inline constexpr const char* kConfigName = "cluster.toml";
+// Where `homeport host setup` installs the configuration.
+inline constexpr const char* kHostDirectory = "/etc/homeport";
 
 std::string AbsolutePath(const std::string& path);
-// By --data, --config or HOMEPORT_CONFIG, in this order.
+// By --data, --config or HOMEPORT_CONFIG, in this order, or else the one in kHostDirectory.
 Result<std::string> FindConfigFile(const Globals& globals);
 // `globals.data` as an absolute path, or the directory of the configuration file.
 Result<std::string> FindDataDirectory(const Globals& globals);

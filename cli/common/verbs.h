@@ -25,6 +25,8 @@ struct CommandLine {
 inline constexpr int kExitOk = 0;
 inline constexpr int kExitFailed = 1;  // a failure without a code; `verify`: regions differ
 inline constexpr int kExitUsage = 2;   // the command line
+// homeportd exits with this code if its process is no longer part of the cluster.
+inline constexpr int kExitNotInCluster = 78;
 
 void AddUp(CommandLine& line);  // init, up, down
 void AddStatus(CommandLine& line);
@@ -62,6 +64,13 @@ void AddCert(CommandLine& line);
 void AddToken(CommandLine& line);
 void AddUserRevoke(CommandLine& line, flags::App* noun);
 void AddAudit(CommandLine& line);
+void AddClusterPlan(CommandLine& line);  // And cluster apply.
+void AddHost(CommandLine& line);
+void AddConfig(CommandLine& line);
+void AddRegionRemove(CommandLine& line, flags::App* region);
+void AddBackup(CommandLine& line);
+void AddUpgrade(CommandLine& line);
+void AddConsole(CommandLine& line);
 void AddDemo(CommandLine& line);
 
 }  // namespace homeport::cli

@@ -1,1 +1,1 @@
-homeport_folder(COLD USES daemon/tail cli/local cli/queue cli/migrate)
+homeport_folder(COLD USES daemon/tail cli/hosts cli/queue cli/migrate)

@@ -7,10 +7,12 @@
 #include <thread>
 #include <utility>
 
-#include "cli/common/http_get.h"
 #include "cli/common/verbs.h"
-#include "cli/failover/dead_region.h"
 #include "cli/failover/failover_facts.h"
+#include "cli/failover/tail.h"
+#include "cli/hosts/host_regions.h"
+#include "cli/hosts/membership.h"
+#include "cli/hosts/plan.h"
 #include "cli/local/make_cluster.h"
 #include "cli/local/make_region.h"
 #include "cli/local/region_ready.h"
@@ -20,7 +22,6 @@
 #include "core/io/clock.h"
 #include "core/io/files.h"
 #include "daemon/bootstrap/bootstrap.h"
-#include "daemon/tail/tail_host.h"
 #include "quorum_queue/server/identity.h"
 
 namespace homeport::cli {
@@ -32,7 +33,6 @@ using core::Incarnation;
 using core::RegionConfig;
 
 constexpr std::chrono::milliseconds kLookEvery{200};
-constexpr std::chrono::seconds kReplicasTimeout{2};
 constexpr size_t kNameMax = 16;
 
 struct Options {
@@ -40,6 +40,9 @@ struct Options {
   std::string from;
   std::string rate;
   int wait_s = 3600;
+  std::string topology = {};
+  std::string hook = {};
+  bool no_tail = false;
 };
 
 // "sh-1": what a region's former life is called, or a later one's directory. Another one where
@@ -50,10 +53,10 @@ std::string NameOfLife(const ClusterConfig& config, const std::string& region, I
     const std::string name = region.substr(0, kNameMax - std::min(end.size(), kNameMax)) + end;
     bool is_its_own = false;  // directory
     bool is_taken = false;
-    for (const RegionConfig& one : config.regions) {
-      const bool is_there = one.DirectoryName() == name;
-      is_its_own |= is_there && one.incarnation == number;
-      is_taken |= one.name == name || (is_there && one.incarnation != number);
+    for (const RegionConfig* one : config.AllIncarnations()) {
+      const bool is_there = one->DirectoryName() == name;
+      is_its_own |= is_there && one->incarnation == number;
+      is_taken |= one->name == name || (is_there && one->incarnation != number);
     }
     if (!is_taken && (is_its_own || CheckUnused(config.data + '/' + name).ok())) return name;
   }
@@ -128,7 +131,7 @@ Status CheckDirectories(const ClusterConfig& config, const RegionConfig& dead) {
 }
 
 Status CheckMayRejoin(const ClusterConfig& config, const TakeoverView& view,
-                      const RegionConfig& region) {
+                      const RegionConfig& region, bool is_on_hosts) {
   if (!view.record.state.committed.IsDead(region.incarnation)) {
     return Status::BadRequest(fmt::format(
         "{} was not failed over, so it need not rejoin; `homeport status` shows its state",
@@ -137,11 +140,12 @@ Status CheckMayRejoin(const ClusterConfig& config, const TakeoverView& view,
   if (view.record.state.attempt) {
     return Status::Refused("a failover is in progress: " + view.DescribeAttempt());
   }
-  if (config.regions.size() == core::kRegionsMax) {
+  if (config.AllIncarnations().size() == core::kRegionsMax) {
     return Status::BadRequest(fmt::format(
         "the cluster already has the maximum of {} regions, including former incarnations",
         core::kRegionsMax));
   }
+  if (is_on_hosts) return {};
   if (IsUp(config.data)) return CheckDirectories(config, region);
   return Status::Unavailable(
       fmt::format("the cluster in {0} is not up, or not on this machine: run `homeport up --data "
@@ -161,77 +165,6 @@ const RegionConfig* FormerOf(const ClusterConfig& config, const TakeoverView& vi
     if (is_former && (last == nullptr || one.incarnation > last->incarnation)) last = &one;
   }
   return last;
-}
-
-struct Tail {
-  uint64_t entries = 0;  // that the dead region had beyond the cuts
-  uint64_t left = 0;     // not read yet
-  std::string waits_for;
-};
-
-bool IsGivenOut(const RegionConfig& former) {
-  return std::ranges::any_of(former.HttpAddresses(), [](const std::string& address) {
-    const auto answer = HttpGet(address, "/readyz", kReplicasTimeout);
-    return answer.ok() && answer->body.find(router::kTailIsGivenOut) != std::string::npos;
-  });
-}
-
-// How much of it its heir has read.
-Result<Tail> LookAtTail(FailoverCluster& cluster, const core::Takeovers& takeovers,
-                        const RegionConfig& former, const std::string& heir) {
-  Tail tail;
-  const bool is_given_out = IsGivenOut(former);  // first: then its replicas have all
-  ASSIGN_OR_RETURN(const DeadRegion dead,
-                   AskItsReplicas(cluster.context(), former, kReplicasTimeout));
-  if (!dead.recoverable) {
-    tail.waits_for =
-        fmt::format("{} of {} replicas of {} are up, and 2 of 3 in each replica group are needed",
-                    dead.replicas_up, dead.replicas, former.name);
-    return tail;
-  }
-  if (dead.unclosed) {
-    tail.waits_for = former.name + " is closing its streams";
-    return tail;
-  }
-  for (const auto& [stream, trimmed] : dead.trimmed) {
-    if (is_given_out || trimmed <= takeovers.CutOf(stream).value()) continue;
-    tail.waits_for =
-        fmt::format("the daemon of {} must rebuild the trimmed part of its tail from its row store",
-                    former.name);
-    return tail;
-  }
-  ASSIGN_OR_RETURN(const router::RegionReport report, cluster.client().ReportOf(heir));
-  for (const auto& [stream, committed] : dead.committed) {
-    const uint64_t cut = takeovers.CutOf(stream).value();
-    uint64_t read = cut;
-    for (const auto& one : report.tails) {
-      if (one.stream == stream) read = std::max(read, one.reconciled);
-    }
-    tail.entries += committed - std::min(cut, committed);
-    tail.left += committed - std::min(read, committed);
-  }
-  if (tail.left > 0) {
-    tail.waits_for = fmt::format("{} has reconciled {} of {} entries that only {} had", heir,
-                                 tail.entries - tail.left, tail.entries, former.name);
-  }
-  return tail;
-}
-
-Result<Tail> AwaitTail(FailoverCluster& cluster, const RegionConfig& former, int wait_s) {
-  const core::Instant end = core::SteadyNow() + std::chrono::seconds(wait_s);
-  std::string told;
-  while (true) {
-    ASSIGN_OR_RETURN(const TakeoverView view, cluster.View());
-    const core::Takeovers& takeovers = view.record.state.committed;
-    const RegionConfig* heir = cluster.config().FindRegion(takeovers.HeirOf(former.incarnation));
-    if (heir == nullptr)
-      return Status::Unavailable("the region's successor is not in the configuration");
-    ASSIGN_OR_RETURN(Tail tail, LookAtTail(cluster, takeovers, former, heir->name));
-    if (tail.waits_for.empty() || core::SteadyNow() > end) return tail;
-    if (tail.waits_for != told) Say(tail.waits_for);
-    told = tail.waits_for;
-    std::this_thread::sleep_for(kLookEvery);
-  }
 }
 
 // What both sides had changed when this life ended, and nobody has decided yet; as the heir knows
@@ -286,6 +219,7 @@ Result<RegionConfig> RejoinOrFind(FailoverCluster& cluster, const Options& optio
   const ClusterConfig& config = cluster.config();
   RETURN_IF_ERROR(CheckRegion(config, options.region));
   const RegionConfig& dead = *config.FindRegion(options.region);
+  const bool is_on_hosts = IsOnHosts(config, options.topology);
   ASSIGN_OR_RETURN(const TakeoverView view, cluster.View());
   if (!view.record.state.committed.IsDead(dead.incarnation) &&
       FormerOf(config, view, dead) != nullptr) {
@@ -293,11 +227,18 @@ Result<RegionConfig> RejoinOrFind(FailoverCluster& cluster, const Options& optio
     if (begun) *record = begun->id;
     Say(fmt::format("{} has already started its new incarnation{}; following its progress",
                     dead.name, begun ? ", " + ByWhom(*begun) : ""));
+    if (is_on_hosts) RETURN_IF_ERROR(AnnounceAndSetUp(config, dead.name, options.hook));
     return dead;
   }
-  RETURN_IF_ERROR(CheckMayRejoin(config, view, dead));
+  RETURN_IF_ERROR(CheckMayRejoin(config, view, dead, is_on_hosts));
   ASSIGN_OR_RETURN(const std::string from,
                    ChooseSource(cluster, view.record.state.committed, dead, options.from));
+  if (is_on_hosts) {
+    ASSIGN_OR_RETURN(const ClusterConfig next,
+                     PlanNextIncarnation(config, options.topology, dead.name, from));
+    RETURN_IF_ERROR(AnnounceAndSetUp(next, dead.name, options.hook));
+    return *next.FindRegion(dead.name);
+  }
   ASSIGN_OR_RETURN(const Lives lives, PlanLives(config, dead));
   RETURN_IF_ERROR(SetKilled(config.data, dead.name, false));
   RETURN_IF_ERROR(ReplaceRegion(config, dead, lives.former, lives.next, from));
@@ -311,8 +252,12 @@ Result<RegionConfig> RejoinOrFind(FailoverCluster& cluster, const Options& optio
 int Rejoin(const Globals& globals, const Options& options) {
   constexpr const char* kVerb = "region rejoin";
   const core::Instant begun = core::SteadyNow();
-  const auto config = LoadCluster(globals);
+  auto config = LoadCluster(globals);
   if (!config.ok()) return PrintError(kVerb, config.status());
+  if (IsOnHosts(*config, options.topology)) {
+    const Result<bool> pulled = PullMembership(&*config);
+    if (!pulled.ok()) return PrintError(kVerb, pulled.status());
+  }
   auto turn = AwaitTurn(config->data);
   if (!turn.ok()) return PrintError(kVerb, turn.status());
   auto cluster = FailoverCluster::Connect(globals, "");
@@ -342,7 +287,7 @@ int Rejoin(const Globals& globals, const Options& options) {
   const RegionConfig* former = FormerOf((*after)->config(), *view, *region);
   if (former == nullptr)
     return fail(Status::Unavailable("the region's former incarnation is no longer known"));
-  const auto tail = AwaitTail(**after, *former, options.wait_s);
+  const auto tail = AwaitTail(**after, *former, options.no_tail ? 0 : options.wait_s);
   if (!tail.ok()) return fail(tail.status());
   const uint64_t conflicts = CountConflicts(**after, view->record.state.committed, *former);
   const double seconds = std::chrono::duration<double>(core::SteadyNow() - begun).count();
@@ -490,6 +435,13 @@ void AddRejoin(CommandLine& line, flags::App* region) {
       ->add_option("--wait", options->wait_s,
                    "Seconds to wait until the region serves and its tail is reconciled")
       ->capture_default_str();
+  rejoin
+      ->add_option("--topology", options->topology,
+                   "Start the region on the hosts that this file lists, not on its old ones")
+      ->type_name("FILE");
+  AddHookOption(rejoin, &options->hook);
+  rejoin->add_flag("--no-tail", options->no_tail,
+                   "Do not wait for the tail, because the old disks are lost or still away");
   AddRate(failback, &options->rate);
 }
 

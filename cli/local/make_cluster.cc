@@ -15,6 +15,7 @@
 #include <set>
 
 #include "cli/common/cluster.h"
+#include "cli/common/versions.h"
 #include "cli/local/staged_directory.h"
 #include "cli/security/cert_store.h"
 #include "coordination/backends/coordination_server.h"
@@ -154,11 +155,8 @@ ClusterConfig ConfigFor(const MakeClusterOptions& options, int* next_port) {
   int& port = *next_port;
   ClusterConfig config;
   config.file = options.data + '/' + kConfigName;
-  config.cluster = fmt::format("{:016x}", core::RandomBits());
+  GiveNewIdentity(&config);
   config.shards = options.shards;
-  while (config.secret.size() < core::kSecretDigits) {
-    config.secret += fmt::format("{:016x}", core::RandomBits());
-  }
   config.data = options.data;
   config.segment_bytes = kSegmentBytes;
   config.messaging.pack_entries = true;
@@ -178,11 +176,8 @@ ClusterConfig ConfigFor(const MakeClusterOptions& options, int* next_port) {
   }
   if (options.secure) {
     config.security.tls = core::TlsMode::kRequire;
-    config.security.auth = {.issuer = "homeport:" + config.cluster,
-                            .audience = "homeport",
-                            .keys = config.security.certs + '/' + kTokenKeysFile,
-                            .operator_tokens = true,
-                            .user_rate = options.user_rate};
+    config.security.auth = OwnTokensOf(config);
+    config.security.auth.user_rate = options.user_rate;
   }
   config.coordination.kind = core::CoordinationKind::kEmbedded;
   config.coordination.endpoints = {fmt::format("tcp://127.0.0.1:{}", port++)};
@@ -191,6 +186,25 @@ ClusterConfig ConfigFor(const MakeClusterOptions& options, int* next_port) {
 }
 
 }  // namespace
+
+void GiveNewIdentity(ClusterConfig* config) {
+  config->cluster = fmt::format("{:016x}", core::RandomBits());
+  config->secret.clear();
+  while (config->secret.size() < core::kSecretDigits) {
+    config->secret += fmt::format("{:016x}", core::RandomBits());
+  }
+}
+
+core::AuthConfig OwnTokensOf(const ClusterConfig& config) {
+  return {.issuer = "homeport:" + config.cluster,
+          .audience = "homeport",
+          .keys = config.security.certs + '/' + kTokenKeysFile,
+          .operator_tokens = true};
+}
+
+Status WriteFormatFile(const std::string& dir) {
+  return core::WriteFileAtomically(dir + '/' + kFormatFile, fmt::format("{}\n", kFormatVersion));
+}
 
 Status CheckRegionName(const std::string& name) {
   if (!IsRegionName(name)) {
@@ -291,6 +305,7 @@ Result<ClusterConfig> MakeCluster(const MakeClusterOptions& options) {
       RETURN_IF_ERROR(CertStore(staged).CreateMissing(kCertificateLifetime).status());
       RETURN_IF_ERROR(CertStore(staged).CreateTokenKey());
     }
+    RETURN_IF_ERROR(WriteFormatFile(staged.data));
     if (options.wan) {
       RETURN_IF_ERROR(core::WriteFileAtomically(staged.data + '/' + kWanConfigName,
                                                 WanConfig(wan_control_port)));

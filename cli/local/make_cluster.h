@@ -34,6 +34,13 @@ inline constexpr const char* kWanConfigName = "wan.toml";
 // Answers the configuration, written to data/cluster.toml.
 core::Result<core::ClusterConfig> MakeCluster(const MakeClusterOptions& options);
 
+// Gives the configuration a new cluster id and a new secret.
+void GiveNewIdentity(core::ClusterConfig* config);
+// Returns the table [auth] of a cluster whose tokens `homeport token` signs.
+core::AuthConfig OwnTokensOf(const core::ClusterConfig& config);
+// Records, beside a new cluster.toml, that the cluster needs no `upgrade finalize`.
+core::Status WriteFormatFile(const std::string& dir);
+
 inline constexpr size_t kPortsPerNode = 3;
 // Ports that a region with so many groups of replicas needs. Its first node has the region's own
 // ports, and its regional store needs two.

@@ -13,7 +13,9 @@
 #include "cli/local/up_state.h"
 #include "coordination/backends/blocking.h"
 #include "coordination/registry/registry.h"
+#include "core/config/membership.h"
 #include "core/config/nodes_config.h"
+#include "core/config/processes.h"
 #include "core/io/clock.h"
 #include "core/io/directories.h"
 #include "core/io/files.h"
@@ -50,7 +52,7 @@ Result<std::unique_ptr<core::DirectoryLock>> AwaitTurn(const std::string& data) 
 
 Result<Incarnation> ClaimRegionNumber(const ClusterConfig& config, const std::string& region) {
   Incarnation highest;
-  for (const RegionConfig& one : config.regions) highest = std::max(highest, one.incarnation);
+  for (const auto* one : config.AllIncarnations()) highest = std::max(highest, one->incarnation);
   core::Context context;
   ASSIGN_OR_RETURN(auto client, coordination::OpenCoordination(context, config));
   coordination::BlockingStore store(std::move(client));
@@ -69,6 +71,7 @@ std::string TablesOf(const ClusterConfig& config, std::vector<RegionConfig> regi
   ClusterConfig alone = config;
   alone.regions = std::move(regions);
   alone.paths.clear();
+  alone.removed.clear();
   const std::string formatted = core::FormatClusterConfig(alone);
   return formatted.substr(formatted.find("\n[[region]]"));
 }
@@ -152,6 +155,42 @@ Status MakeRegion(const ClusterConfig& config, const RegionConfig& region,
   RETURN_IF_ERROR(MakeDirectoriesOf(config, region, from));
   ASSIGN_OR_RETURN(const std::string text, core::ReadTextFile(config.file, core::kConfigBytesMax));
   return WriteConfig(config, text + TablesOf(config, {region}));
+}
+
+Status WriteRegions(const ClusterConfig& config) {
+  ASSIGN_OR_RETURN(const std::string text, core::ReadTextFile(config.file, core::kConfigBytesMax));
+  ASSIGN_OR_RETURN(const ClusterConfig before, core::ParseClusterConfig(text, config.file));
+  std::vector<std::string> tables;  // Of each region in the file.
+  std::string next;
+  size_t copied = 0;
+  for (size_t i = 0; i < before.regions.size(); ++i) {
+    const auto [begin, end] = PlaceOfRegion(text, i);
+    if (begin == std::string::npos) {
+      return Status::BadRequest(fmt::format("{} does not list {} as a table [[region]]",
+                                            config.file, before.regions[i].name));
+    }
+    next += text.substr(copied, begin - copied);
+    tables.push_back(text.substr(begin, end - begin));
+    copied = end;
+  }
+  const ClusterConfig portable = core::WithRelativePaths(config);
+  for (const RegionConfig& region : portable.regions) {
+    const RegionConfig* same = before.FindRegion(region.name);
+    const bool is_unchanged = same != nullptr && same->incarnation == region.incarnation;
+    next += is_unchanged ? tables[static_cast<size_t>(same - before.regions.data())]
+                         : TablesOf(config, {region});
+  }
+  next += text.substr(copied);
+  for (const RegionConfig& gone : config.removed) {
+    if (!before.IsRemoved(gone.incarnation)) next += core::FormatRemoved(gone);
+  }
+  const std::vector<core::ProcessInfo> processes = core::ProcessesOf(config);
+  for (const core::PathConfig& path : before.paths) {
+    const bool is_used = config.FindRegion(path.from) != nullptr &&
+                         std::ranges::count(processes, path.to, &core::ProcessInfo::endpoint) > 0;
+    if (!is_used) ErasePathsTo(path.via, &next);
+  }
+  return WriteConfig(config, next);
 }
 
 Status WriteNodes(const ClusterConfig& config, const RegionConfig& region,

@@ -37,6 +37,10 @@ core::Status ReplaceRegion(const core::ClusterConfig& config, const core::Region
                            const core::RegionConfig& renamed, const core::RegionConfig& region,
                            const std::string& from);
 
+// Makes the configuration file list the regions and removed incarnations of `config`. The tables of
+// a region whose name is unchanged stay as they were written, and so does the rest of the file.
+core::Status WriteRegions(const core::ClusterConfig& config);
+
 // Replaces the [[region.node]] tables of `region` in the configuration file, and keeps the rest.
 core::Status WriteNodes(const core::ClusterConfig& config, const core::RegionConfig& region,
                         const std::vector<core::NodeConfig>& nodes);

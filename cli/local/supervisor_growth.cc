@@ -41,7 +41,7 @@ void Supervisor::TakeNewRegions() {
     if (before == nullptr || before->name != region.name) added.push_back(region);
   }
   TakeNewNodes(*config);
-  if (added.empty()) return;
+  if (added.empty() && config->removed.size() == options_.config.removed.size()) return;
   EndRenamed(*config);
   options_.config = std::move(config).value();
   const size_t before = children_.size();
@@ -108,7 +108,7 @@ void Supervisor::EndRenamed(const core::ClusterConfig& next) {
     const core::RegionConfig* before = options_.config.FindRegion(child.state.region);
     if (before == nullptr) return false;
     const core::RegionConfig* after = next.FindRegion(before->incarnation);
-    return after == nullptr || after->name != before->name;
+    return after == nullptr || after->name != before->name || next.IsRemoved(after->incarnation);
   };
   StopThose(is_renamed);
   std::erase_if(children_, is_renamed);

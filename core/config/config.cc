@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "core/config/addresses.h"
+#include "core/config/membership.h"
 #include "core/config/names_config.h"
 #include "core/config/nodes_config.h"
 #include "core/config/security_keys.h"
@@ -133,6 +134,7 @@ Result<RegionConfig> ReadRegion(const toml::table& table, const std::string& fil
   if (reader.Has("directory")) {
     region.directory = reader.Text("directory", "a name of [a-z0-9-]{1,16}", IsRegionName);
   }
+  region.bootstrap_from = reader.OptionalText("bootstrap_from", "a region name", IsRegionName);
   const std::string expected = fmt::format(
       "three tables [[region.replica]] per group, at most {} groups", kGroupsPerRegionMax);
   const auto replicas = reader.Tables("replica", 3, 3 * kGroupsPerRegionMax, expected);
@@ -156,6 +158,21 @@ Result<RegionConfig> ReadRegion(const toml::table& table, const std::string& fil
     ASSIGN_OR_RETURN(region.store,
                      ReadCoordination(*nodes.store, file, path + ".store", uniqueness));
   }
+  return region;
+}
+
+Result<RegionConfig> ReadRemoved(const toml::table& table, const std::string& file, size_t number,
+                                 Uniqueness* uniqueness) {
+  TableReader reader(table, file, fmt::format("removed[{}]", number));
+  RegionConfig region;
+  region.replicas.clear();
+  region.name = reader.Text("name", "a region name of [a-z0-9-]{1,16}", IsRegionName);
+  region.incarnation = Incarnation(
+      static_cast<uint16_t>(reader.Integer("incarnation", 1, 65535, "an integer from 1 to 65535")));
+  RETURN_IF_ERROR(reader.Finish());
+  RETURN_IF_ERROR(uniqueness->Add("name", region.name, reader.Path("name")));
+  RETURN_IF_ERROR(uniqueness->Add("incarnation", fmt::to_string(region.incarnation.value()),
+                                  reader.Path("incarnation")));
   return region;
 }
 
@@ -358,6 +375,11 @@ Result<CoordinationConfig> ReadCoordination(const toml::table& table, const std:
         fmt::format("1 to {} strings like \"http://127.0.0.1:2379\"", kCoordinationEndpointsMax),
         IsHttpUrl);
     config.etcd = TakeEtcdAccess(&reader, file);
+    if (reader.Has("peers")) {
+      config.peers =
+          reader.Texts("peers", config.endpoints.size(), config.endpoints.size(),
+                       "one URL like \"https://10.0.0.1:7107\" for each endpoint", IsHttpUrl);
+    }
     RETURN_IF_ERROR(reader.Finish());
     // Each incarnation has a record of its own, so regions may share an etcd with one another.
     Uniqueness beside_others = *uniqueness;
@@ -452,6 +474,13 @@ Result<ClusterConfig> ReadCluster(const toml::table& table, const std::string& f
       reader.Has("names") ? reader.Table("names", "a table [names]") : nullptr;
   const auto regions = reader.Tables("region", 1, kRegionsMax,
                                      fmt::format("1 to {} tables [[region]]", kRegionsMax));
+  config.restored_from = reader.OptionalText("restored_from", "a cluster's id", IsClusterName);
+  std::vector<const toml::table*> removed;
+  if (reader.Has("removed")) {
+    removed = reader.Tables(
+        "removed", 0, kRegionsMax - regions.size(),
+        fmt::format("at most {} tables [[region]] and [[removed]] together", kRegionsMax));
+  }
   std::vector<const toml::table*> paths;
   if (reader.Has("path")) {
     paths = reader.Tables("path", 0, kPathsMax, fmt::format("up to {} tables [[path]]", kPathsMax));
@@ -472,6 +501,10 @@ Result<ClusterConfig> ReadCluster(const toml::table& table, const std::string& f
   for (size_t i = 0; i < regions.size(); ++i) {
     ASSIGN_OR_RETURN(RegionConfig region, ReadRegion(*regions[i], file, i + 1, &uniqueness));
     config.regions.push_back(std::move(region));
+  }
+  for (size_t i = 0; i < removed.size(); ++i) {
+    ASSIGN_OR_RETURN(config.removed.emplace_back(),
+                     ReadRemoved(*removed[i], file, i + 1, &uniqueness));
   }
   for (size_t i = 0; i < paths.size(); ++i) {
     ASSIGN_OR_RETURN(PathConfig path,
@@ -497,6 +530,9 @@ std::string FormatCoordination(const CoordinationConfig& config, std::string_vie
                                  Quoted(KindName(config.kind)), endpoints);
   if (!config.http.empty()) text += fmt::format("http = {}\n", Quoted(config.http));
   text += FormatIfSet("listen", config.listen) + FormatIfSet("http_listen", config.http_listen);
+  if (!config.peers.empty()) {
+    text += fmt::format("peers = [\"{}\"]\n", fmt::join(config.peers, "\", \""));
+  }
   text += FormatEtcdAccess(config.etcd);
   if (config.fence != Fence::kOperator) {
     text += fmt::format("fence = {}\nlease_seconds = {}\n", Quoted(FenceName(config.fence)),
@@ -545,7 +581,19 @@ const RegionConfig* ClusterConfig::FindRegion(Incarnation incarnation) const {
   for (const RegionConfig& region : regions) {
     if (region.incarnation == incarnation) return &region;
   }
-  return nullptr;
+  const auto gone = std::ranges::find(removed, incarnation, &RegionConfig::incarnation);
+  return gone != removed.end() ? &*gone : nullptr;
+}
+
+bool ClusterConfig::IsRemoved(Incarnation incarnation) const {
+  return std::ranges::count(removed, incarnation, &RegionConfig::incarnation) > 0;
+}
+
+std::vector<const RegionConfig*> ClusterConfig::AllIncarnations() const {
+  std::vector<const RegionConfig*> all;
+  for (const RegionConfig& region : regions) all.push_back(&region);
+  for (const RegionConfig& region : removed) all.push_back(&region);
+  return all;
 }
 
 std::string ClusterConfig::PathOf(const std::string& path) const {
@@ -571,6 +619,7 @@ std::string FormatClusterConfig(const ClusterConfig& config) {
       "change.\n"
       "cluster = {}\nshards = {}\nsecret = {}\ndata = {}\n",
       Quoted(config.cluster), config.shards, Quoted(config.secret), Quoted(config.data));
+  text += FormatIfSet("restored_from", config.restored_from);
   if (config.replica_log_bytes_max != 0) {
     text += fmt::format("replica_log_bytes_max = {}\n", config.replica_log_bytes_max);
   }
@@ -618,6 +667,7 @@ std::string FormatClusterConfig(const ClusterConfig& config) {
     if (!region.directory.empty()) {
       text += fmt::format("directory = {}\n", Quoted(region.directory));
     }
+    text += FormatIfSet("bootstrap_from", region.bootstrap_from);
     if (region.placement == Placement::kTogether) text += "placement = \"together\"\n";
     text += FormatCoordination(region.store, "region.store") + FormatNodes(region.nodes);
     for (const ReplicaConfig& replica : region.replicas) {
@@ -628,6 +678,7 @@ std::string FormatClusterConfig(const ClusterConfig& config) {
       if (replica.group != 1) text += fmt::format("group = {}\n", replica.group);
     }
   }
+  for (const RegionConfig& region : config.removed) text += FormatRemoved(region);
   for (const PathConfig& path : config.paths) {
     text += fmt::format("\n[[path]]\nfrom = {}\nto = {}\nvia = {}\n", Quoted(path.from),
                         Quoted(path.to), Quoted(path.via));

@@ -53,6 +53,8 @@ struct CoordinationConfig {
   std::string listen = {};
   std::string http_listen = {};
   EtcdAccess etcd = {};
+  // etcd only: the peer URL of each member in `endpoints`, if `homeport host` runs the members.
+  std::vector<std::string> peers = {};
 
   const std::string& ListenEndpoint() const { return listen.empty() ? endpoints.at(0) : listen; }
   const std::string& ListenHttp() const { return http_listen.empty() ? http : http_listen; }
@@ -95,6 +97,8 @@ struct RegionConfig {
   std::vector<NodeConfig> nodes = {};  // Ascending by number. Empty: the region is one daemon.
   Placement placement = Placement::kSpread;
   CoordinationConfig store = {};  // The regional store, if there are nodes.
+  // The region whose snapshot this one starts from when `homeport host` formats its directories.
+  std::string bootstrap_from = {};
 
   const std::string& ListenGateway() const {
     return gateway_listen.empty() ? gateway : gateway_listen;
@@ -160,6 +164,10 @@ struct ClusterConfig {
   // Of which sites' pages may use an `api`, with commas: "https://chat.example". "*": of all.
   std::string api_origins;
   SecurityConfig security = {};
+  // Incarnations that were failed over and have no machines any more. Only their names and numbers
+  // are set. Their streams still count, and so does their share of the account names.
+  std::vector<RegionConfig> removed = {};
+  std::string restored_from = {};  // The id of the cluster from whose backup this one was made.
 
   // Resolves a path that may be relative to the configuration file. An empty path stays empty.
   std::string PathOf(const std::string& path) const;
@@ -170,7 +178,11 @@ struct ClusterConfig {
     return DirectoryOf(region) + "/node-" + std::to_string(node.number);
   }
   const RegionConfig* FindRegion(std::string_view name) const;
+  // Unlike the search by name, this also finds a removed incarnation.
   const RegionConfig* FindRegion(Incarnation incarnation) const;
+  bool IsRemoved(Incarnation incarnation) const;
+  // Returns the regions, followed by the removed incarnations.
+  std::vector<const RegionConfig*> AllIncarnations() const;
   // Where a process of region `from` connects to reach what listens at `endpoint`; that endpoint
   // itself when no path is given. Clients are in no region: they connect to gateways as they are.
   std::string SeenFrom(std::string_view from, const std::string& endpoint) const;

@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "core/config/config.h"
+#include "core/config/membership.h"
 #include "core/io/files.h"
 #include "core/io/log.h"
 
@@ -45,6 +46,10 @@ Result<ClusterConfig> LoadClusterConfig(const std::string& file) {
     LogInfo("data_relocated", {{"configured", config.data}, {"used", dir.string()}});
     config.data = dir.string();
     break;
+  }
+  if (const std::string learned = config.data + '/' + kMembershipFile; Exists(learned)) {
+    ASSIGN_OR_RETURN(const std::string membership, ReadTextFile(learned, kConfigBytesMax));
+    RETURN_IF_ERROR(MergeMembership(membership, learned, &config).status());
   }
   return config;
 }

@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <map>
+#include <mutex>
 #include <sstream>
 #include <thread>
 #include <utility>
@@ -36,6 +38,18 @@ httplib::Server::Handler Answer(std::function<Health()> ask) {
   };
 }
 
+// What the servers of this process share.
+struct ProcessState {
+  std::mutex description_mutex;
+  std::string description = "{}";
+  std::mutex ready_mutex;
+  std::map<const HttpServer*, std::function<Health()>> ready;
+};
+ProcessState& ThisProcess() {
+  static auto* const state = new ProcessState;  // Servers may outlive static objects.
+  return *state;
+}
+
 class HttpServerThread final : public HttpServer {
  public:
   HttpServerThread(std::shared_ptr<prometheus::Registry> registry, std::function<Health()> healthy,
@@ -48,7 +62,11 @@ class HttpServerThread final : public HttpServer {
     server_.set_write_timeout(kClientTimeout);
     server_.set_keep_alive_max_count(1);  // an idle client must not hold one of few threads
     server_.Get("/healthz", Answer(std::move(healthy)));
-    server_.Get("/readyz", Answer(std::move(ready)));
+    server_.Get("/readyz", Answer(ready));
+    server_.Get("/version", [](const httplib::Request&, httplib::Response& response) {
+      const std::lock_guard lock(ThisProcess().description_mutex);
+      response.set_content(ThisProcess().description + "\n", "application/json");
+    });
     server_.Get("/metrics",
                 [registry = std::move(registry), before_scrape = std::move(before_scrape),
                  security](const httplib::Request&, httplib::Response& response) {
@@ -58,9 +76,15 @@ class HttpServerThread final : public HttpServer {
                   prometheus::TextSerializer().Serialize(text, SecurityMetrics(security));
                   response.set_content(text.str(), "text/plain; version=0.0.4; charset=utf-8");
                 });
+    const std::lock_guard lock(ThisProcess().ready_mutex);
+    ThisProcess().ready[this] = std::move(ready);
   }
 
   ~HttpServerThread() override {
+    {
+      const std::lock_guard lock(ThisProcess().ready_mutex);
+      ThisProcess().ready.erase(this);
+    }
     if (!thread_.joinable()) return;
     server_.stop();
     thread_.join();
@@ -117,6 +141,19 @@ Result<std::unique_ptr<HttpServer>> HttpServer::Start(
                                          std::move(before_scrape), security);
   RETURN_IF_ERROR(server->Listen(*parsed));
   return std::unique_ptr<HttpServer>(std::move(server));
+}
+
+void SetProcessDescription(std::string json) {
+  const std::lock_guard lock(ThisProcess().description_mutex);
+  ThisProcess().description = std::move(json);
+}
+
+Health ProcessReadiness() {
+  const std::lock_guard lock(ThisProcess().ready_mutex);
+  for (const auto& [server, ready] : ThisProcess().ready) {
+    if (Health health = ready(); !health.ok) return health;
+  }
+  return ThisProcess().ready.empty() ? Health{false, "starting"} : Health{};
 }
 
 }  // namespace homeport::core

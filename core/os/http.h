@@ -43,4 +43,10 @@ class HttpServer {
   virtual const std::string& address() const = 0;
 };
 
+// Sets the JSON text that every server of this process returns for /version. Thread safe.
+void SetProcessDescription(std::string json);
+// Returns the first /readyz of this process that is not ok, or else ok. A process without a server
+// is not ready. Thread safe.
+Health ProcessReadiness();
+
 }  // namespace homeport::core

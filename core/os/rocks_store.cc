@@ -314,4 +314,19 @@ Result<std::unique_ptr<RocksStore>> RocksStore::Open(const std::string& dir,
       std::make_unique<RocksStoreOnDisk>(dir, durable_at, std::unique_ptr<rocksdb::DB>(db)));
 }
 
+Result<std::unique_ptr<const StoreView>> RocksStore::OpenReadOnly(const std::string& dir) {
+  constexpr uint64_t kUnusedMemtableBytes = 1 << 20;
+  constexpr int kOpenFilesMax = 64;
+  rocksdb::Options options = DatabaseOptions(dir, kUnusedMemtableBytes);
+  options.create_if_missing = false;
+  options.max_open_files = kOpenFilesMax;
+  rocksdb::DB* db = nullptr;
+  const rocksdb::Status status = rocksdb::DB::OpenForReadOnly(options, dir, &db);
+  if (!status.ok()) {
+    return Status::Io(fmt::format("cannot read the store in {}: {}", dir, status.ToString()));
+  }
+  return std::unique_ptr<const StoreView>(
+      std::make_unique<RocksStoreOnDisk>(dir, DurableAt::kFlush, std::unique_ptr<rocksdb::DB>(db)));
+}
+
 }  // namespace homeport::core

@@ -25,6 +25,8 @@ class RocksStore : public Store {
   static Result<std::unique_ptr<RocksStore>> Open(const std::string& dir,
                                                   uint64_t memtable_bytes = 128 << 20,
                                                   DurableAt durable_at = DurableAt::kFlush);
+  // Opens an existing database, such as a checkpoint, without changing any of its files.
+  static Result<std::unique_ptr<const StoreView>> OpenReadOnly(const std::string& dir);
   // As Write(layer.ToBatch()).
   virtual Status WriteLayer(const StoreLayer& layer) = 0;
   // To be called after each Flush by who flushes by the clock: merges the newest files if they are

@@ -228,8 +228,8 @@ Status Bootstrapper::AwaitMembership() {
     }
     if (waits_for.empty()) return {};
     progress_.Tell(
-        fmt::format("waiting until {} {} this region; a daemon learns of {} when it is restarted "
-                    "with that region in its cluster.toml",
+        fmt::format("waiting until {} {} this region; a daemon learns of {} from `homeport "
+                    "region add`, or when it is restarted with that region in its cluster.toml",
                     waits_for, left == 1 ? "knows" : "know", region_.name));
     if (!Pause(kAskedEvery)) return Stopped();
   }

@@ -12,6 +12,7 @@
 #include "core/io/files.h"
 #include "core/io/log.h"
 #include "core/messaging/failover/region_snapshot.h"
+#include "daemon/bootstrap/snapshot_files.h"
 
 namespace homeport::router {
 
@@ -93,8 +94,19 @@ SnapshotAnswer SnapshotLender::Answer(const SnapshotAsk& ask) {
     Remove(ask.snapshot);
     return answer;
   }
-  if (std::holds_alternative<MakeSnapshot>(ask.what)) answer.status = Make(ask.snapshot);
+  const auto* files = std::get_if<SnapshotFiles>(&ask.what);
+  const auto* bytes = std::get_if<SnapshotBytes>(&ask.what);
+  if (std::holds_alternative<MakeSnapshot>(ask.what) || files != nullptr) {
+    answer.status = Make(ask.snapshot);
+  }
   if (!answer.status.ok()) return answer;
+  // Opening the snapshot for writing would change its files.
+  if ((files != nullptr || bytes != nullptr) && lent_.contains(ask.snapshot)) {
+    lent_[ask.snapshot] = core::SteadyNow();
+    answer.status = files != nullptr ? ListSnapshotFiles(DirOf(ask.snapshot), *files, &answer)
+                                     : ReadSnapshotBytes(DirOf(ask.snapshot), *bytes, &answer);
+    return answer;
+  }
   const Result<core::RocksStore*> store = Open(ask.snapshot);
   if (!store.ok()) {
     answer.status = store.status();

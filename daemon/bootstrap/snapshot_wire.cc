@@ -25,6 +25,47 @@ uint64_t ChecksumOf(std::string_view rows) {
   return XXH3_64bits(rows.data(), rows.size());
 }
 
+void FillFiles(const SnapshotAnswer& answer, wire::SnapshotAnswer::Builder root) {
+  if (!answer.bytes.empty()) {
+    root.setBytes(core::Data(answer.bytes));
+    root.setBytesChecksum(ChecksumOf(answer.bytes));
+  }
+  if (answer.files.empty()) return;
+  root.setFailovers(answer.failovers);
+  auto files = root.initFiles(static_cast<unsigned>(answer.files.size()));
+  for (unsigned i = 0; i < files.size(); ++i) {
+    files[i].setName(core::Data(answer.files[i].name));
+    files[i].setSize(answer.files[i].size);
+    files[i].setEndHash(answer.files[i].end_hash);
+  }
+  auto positions = root.initPositions(static_cast<unsigned>(answer.positions.size()));
+  unsigned next = 0;
+  for (const auto& [stream, seq] : answer.positions) {
+    auto position = positions[next++];
+    position.setIncarnation(stream.incarnation().value());
+    position.setShard(stream.shard().value());
+    position.setSeq(seq.value());
+  }
+}
+
+Status ReadFiles(wire::SnapshotAnswer::Reader root, SnapshotAnswer* answer) {
+  answer->bytes = core::View(root.getBytes());
+  if (!answer->bytes.empty() && ChecksumOf(answer->bytes) != root.getBytesChecksum()) {
+    return Status::Corrupt("a part of a snapshot's file differs from what was sent");
+  }
+  answer->failovers = root.getFailovers();
+  for (const auto file : root.getFiles()) {
+    answer->files.push_back(
+        {std::string(core::View(file.getName())), file.getSize(), file.getEndHash()});
+  }
+  for (const auto position : root.getPositions()) {
+    const core::StreamId stream(core::Incarnation(position.getIncarnation()),
+                                core::ShardId(position.getShard()));
+    answer->positions[stream] = core::Seq(position.getSeq());
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string EncodeSnapshotAsk(const SnapshotAsk& ask) {
@@ -37,6 +78,12 @@ std::string EncodeSnapshotAsk(const SnapshotAsk& ask) {
       root.setPage(core::Data(page->key));
     } else if (std::holds_alternative<SnapshotTaken>(ask.what)) {
       root.setTaken();
+    } else if (const auto* files = std::get_if<SnapshotFiles>(&ask.what)) {
+      root.setFiles(files->shards);
+    } else if (const auto* bytes = std::get_if<SnapshotBytes>(&ask.what)) {
+      auto part = root.initBytes();
+      part.setName(core::Data(bytes->name));
+      part.setOffset(bytes->offset);
     } else {
       root.setMake();
     }
@@ -60,11 +107,24 @@ Result<SnapshotAsk> DecodeSnapshotAsk(std::string_view bytes) {
           case wire::SnapshotAsk::TAKEN:
             ask.what = SnapshotTaken{};
             return {};
+          case wire::SnapshotAsk::FILES:
+            ask.what = SnapshotFiles{root.getFiles()};
+            return {};
+          case wire::SnapshotAsk::BYTES:
+            ask.what = SnapshotBytes{std::string(core::View(root.getBytes().getName())),
+                                     root.getBytes().getOffset()};
+            return {};
         }
         return Status::BadRequest("the snapshot request is of an unknown kind");
       });
   if (!decoded.ok()) return decoded;
   return ask;
+}
+
+bool CreatesSnapshot(std::string_view bytes) {
+  const Result<SnapshotAsk> ask = DecodeSnapshotAsk(bytes);
+  return ask.ok() && (std::holds_alternative<MakeSnapshot>(ask->what) ||
+                      std::holds_alternative<SnapshotFiles>(ask->what));
 }
 
 std::string EncodeSnapshotAnswer(const SnapshotAnswer& answer) {
@@ -79,6 +139,7 @@ std::string EncodeSnapshotAnswer(const SnapshotAnswer& answer) {
     root.setChecksum(ChecksumOf(answer.rows));
     root.setCount(answer.count);
     root.setIsLast(answer.is_last);
+    FillFiles(answer, root);
   });
 }
 
@@ -97,6 +158,7 @@ Result<SnapshotAnswer> DecodeSnapshotAnswer(std::string_view bytes) {
         answer.rows_about = root.getRowsAbout();
         answer.count = root.getCount();
         answer.is_last = root.getIsLast();
+        RETURN_IF_ERROR(ReadFiles(root, &answer));
         if (root.getRowBytes() > kSnapshotRowsBytesMax) {
           return Status::TooLarge(kSnapshotRowsBytesMax, "a page of a snapshot is too large");
         }

@@ -414,7 +414,7 @@ void NodeHost::DropLocalLog() {
 
 bool NodeHost::MayLend(std::string_view request) {
   const Result<SnapshotAsk> ask = DecodeSnapshotAsk(request);
-  if (!ask.ok() || !std::holds_alternative<MakeSnapshot>(ask->what)) return true;
+  if (!ask.ok() || !CreatesSnapshot(request)) return true;
   if (node_.NeedsLocalLog() || !node_.WhyRebuild().empty()) return false;
   // Other regions trim by the leader's reports, so a new region could not continue from older rows.
   if (!ask->is_for_node) return IsCaughtUp();

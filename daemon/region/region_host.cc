@@ -100,6 +100,12 @@ bool AppendsAreBusy(const replicator::RegionStatus& status) {
   });
 }
 
+// A backup holds every message, so its operator also needs the right to read bodies.
+bool MayTakeBackups(const core::CallerPtr& caller) {
+  return caller != nullptr && caller->identity && caller->identity->may_read_bodies &&
+         caller->identity->IsAtLeast(core::Role::kAdmin);
+}
+
 }  // namespace
 
 replicator::RegionOptions RegionOptionsOf(const core::ClusterConfig& config, Incarnation self) {
@@ -110,6 +116,7 @@ replicator::RegionOptions RegionOptionsOf(const core::ClusterConfig& config, Inc
     options.regions.push_back(region.incarnation);
     options.replicas[region.incarnation] = replicator::RegionReplicas(ConfiguredGroups(region));
   }
+  for (const core::RegionConfig& gone : config.removed) options.regions.push_back(gone.incarnation);
   options.session_base = core::RandomBits() >> 1;  // sessions count up from here
   options.flush_every = std::chrono::seconds(config.flush_seconds);
   options.linger_max = std::chrono::milliseconds(config.linger_ms);
@@ -274,9 +281,13 @@ void HostLoop::ReceiveRequests(Instant now) {
     VouchIfProven(security_, front_key_, id, frames, clients_.get());
     const std::optional<ClientPeer> peer = ClientPeerOf(id);
     if (frames.size() == 2 && frames[0].view() == kSnapshotFrame) {
-      const bool may_ask = AdmitsNode("", "copy the row store") && peer &&
-                           IsSealed(front_key_, SealedRole::kOperator, *peer);
-      if (may_ask && MayLend(frames[1].view()) && DrainRows()) lender_.Ask(id, frames[1].view());
+      const bool may_ask =
+          (MayTakeBackups(clients_->caller()) || AdmitsNode("", "copy the row store")) && peer &&
+          IsSealed(front_key_, SealedRole::kOperator, *peer);
+      const std::string_view request = frames[1].view();
+      if (may_ask && MayLend(request) && (!CreatesSnapshot(request) || DrainRows())) {
+        lender_.Ask(id, request);
+      }
       continue;
     }
     Receive(now, id, &frames);

@@ -60,7 +60,7 @@ double Behind(const RegionFigures& figures, const replicator::StreamLag& stream,
 RegionMetrics::RegionMetrics(std::shared_ptr<prometheus::Registry> registry,
                              const core::ClusterConfig& config, const core::RegionConfig& region)
     : registry_(std::move(registry)), region_(region.name), self_(region.incarnation) {
-  for (const core::RegionConfig& known : config.regions) names_[known.incarnation] = known.name;
+  for (const auto* known : config.AllIncarnations()) names_[known->incarnation] = known->name;
   for (size_t i = 0; i < region.replicas.size(); ++i) {
     waiting_[static_cast<uint8_t>(region.NumberOfReplica(i) - 1)] = 0;
   }

@@ -28,7 +28,7 @@ std::string Ms(core::Duration duration) {
 
 RegionWatch::RegionWatch(const core::ClusterConfig& config, Incarnation self, Instant started)
     : self_(self), started_(started) {
-  for (const core::RegionConfig& region : config.regions) names_[region.incarnation] = region.name;
+  for (const auto* region : config.AllIncarnations()) names_[region->incarnation] = region->name;
 }
 
 std::string RegionWatch::NameOf(Incarnation incarnation) const {

@@ -37,10 +37,10 @@ void RegionStates::Refresh(core::Instant now, core::Duration age_max) {
   }
   takeovers_ = core::LoadTakeovers(*store_);
   blocked_.number += takeovers_.count();
-  for (const core::RegionConfig& region : config_->regions) {
-    const bool is_blocked = Ordered(region.incarnation, RegionOrder::kBlock) != nullptr;
-    if (!is_blocked && takeovers_.IsDead(region.incarnation)) {
-      blocked_.regions.push_back(region.incarnation);
+  for (const core::RegionConfig* region : config_->AllIncarnations()) {
+    const bool is_blocked = Ordered(region->incarnation, RegionOrder::kBlock) != nullptr;
+    if (!is_blocked && takeovers_.IsDead(region->incarnation)) {
+      blocked_.regions.push_back(region->incarnation);
     }
   }
 }

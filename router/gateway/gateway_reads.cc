@@ -29,6 +29,12 @@ void Gateway::Impl::Answer(const Origin& origin, const HelloRequest&) {
     hello.regions.push_back(
         {known.name, known.incarnation, known.gateway, options.config.NodesSeenFrom("", known)});
   }
+  // Clients find an account's home by the incarnation in its id, so they must know these too. Every
+  // response tells them that these are dead, and any live address will do until then.
+  for (const core::RegionConfig& gone : options.config.removed) {
+    hello.regions.push_back(
+        {gone.name, gone.incarnation, options.config.FindRegion(self)->gateway});
+  }
   region->AddNodes(&hello);
   Reply(origin, hello);
 }

@@ -27,8 +27,8 @@ Incarnation NamePartitionHome(std::string_view name, uint16_t shards,
 
 Incarnation NamePartitionHome(std::string_view name, const core::ClusterConfig& config) {
   std::vector<Incarnation> incarnations;
-  for (const core::RegionConfig& region : config.regions) {
-    incarnations.push_back(region.incarnation);
+  for (const core::RegionConfig* region : config.AllIncarnations()) {
+    incarnations.push_back(region->incarnation);
   }
   return NamePartitionHome(name, config.shards, std::move(incarnations));
 }

@@ -43,7 +43,7 @@ Result<Stamp> ParseToken(const SnapshotKey& key, Uin user, std::string_view tabl
   const auto is_sealed_by = [&](const SnapshotKey& one) {
     return FormatToken(one, user, table, stamp) == token;
   };
-  if (!key.Accepts(is_sealed_by)) return malformed;
+  if (!key.Accepts(is_sealed_by)) return key.Refusal(malformed);
   return stamp;
 }
 

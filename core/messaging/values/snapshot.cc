@@ -154,7 +154,21 @@ SnapshotKey SealingKeyOf(const ClusterConfig& config) {
 }
 
 SnapshotKey SyncKeyOf(const ClusterConfig& config) {
-  return SealingKeyOf(config).AlsoAccepting(config.security.retired_secrets);
+  const SnapshotKey key = SealingKeyOf(config).AlsoAccepting(config.security.retired_secrets);
+  return config.restored_from.empty() ? key : key.AfterRestore();
+}
+
+SnapshotKey SnapshotKey::AfterRestore() const {
+  SnapshotKey key = *this;
+  key.is_after_restore_ = true;
+  return key;
+}
+
+Status SnapshotKey::Refusal(const Status& malformed) const {
+  if (!is_after_restore_) return malformed;
+  return Status::Resync(0,
+                        "the cluster was restored from a backup and did not issue this sync token; "
+                        "start again without one");
 }
 
 uint64_t SnapshotKey::Seal(std::string_view bytes) const {
@@ -192,7 +206,7 @@ Result<Snapshot> ParseSnapshot(const SnapshotKey& key, std::string_view token) {
     sealer = &one;
     return bytes->substr(content.size()) == SealOf(one, content);
   };
-  if (!key.Accepts(is_sealed_by)) return malformed;
+  if (!key.Accepts(is_sealed_by)) return key.Refusal(malformed);
   const auto head = static_cast<uint8_t>(content.front());
   if (head >> 4 != kFormat) return malformed;
 

@@ -37,8 +37,16 @@ class SnapshotKey {
     return others_ != nullptr && std::any_of(others_->begin(), others_->end(), is_sealed_by);
   }
 
+  // Returns a key for a cluster that was restored from a backup. Clients may bring it tokens of the
+  // original cluster, which cover writes that it does not have.
+  SnapshotKey AfterRestore() const;
+  // Returns the error for a token that this key does not accept: kResync after a restore, and
+  // otherwise `malformed`.
+  Status Refusal(const Status& malformed) const;
+
  private:
   std::array<unsigned char, 16> key_{};
+  bool is_after_restore_ = false;
   std::shared_ptr<const std::vector<SnapshotKey>> others_;
 };
 

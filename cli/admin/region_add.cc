@@ -11,6 +11,9 @@
 
 #include "cli/common/journal.h"
 #include "cli/common/verbs.h"
+#include "cli/hosts/host_regions.h"
+#include "cli/hosts/membership.h"
+#include "cli/hosts/plan.h"
 #include "cli/local/make_cluster.h"
 #include "cli/local/make_region.h"
 #include "cli/local/region_ready.h"
@@ -34,13 +37,15 @@ struct Options {
   uint16_t nodes = 0;
   uint16_t base_port = 0;
   int wait_s = 24 * 3600;
+  std::string topology = {};
+  std::string hook = {};
 };
 
 // ---- before anything is changed
 
 Status CheckCluster(const ClusterConfig& config, const Options& options) {
   RETURN_IF_ERROR(CheckRegionName(options.region));
-  if (config.regions.size() == core::kRegionsMax) {
+  if (config.AllIncarnations().size() == core::kRegionsMax) {
     return Status::BadRequest(
         fmt::format("the cluster already has the maximum of {} regions", core::kRegionsMax));
   }
@@ -55,10 +60,11 @@ Status CheckCluster(const ClusterConfig& config, const Options& options) {
         "[coordination] to {} first (docs/operations.md)",
         config.file));
   }
+  if (IsOnHosts(config, options.topology)) return {};
   if (!IsUp(config.data)) {
     return Status::Unavailable(
         fmt::format("the cluster in {0} is not up, or not on this machine: run `homeport up --data "
-                    "{0} --detach` first",
+                    "{0} --detach` first, or name the region's hosts with --topology",
                     config.data));
   }
   const std::string dir = config.data + '/' + options.region;
@@ -145,10 +151,53 @@ Result<RegionConfig> AddOrFind(const Connection& connection, const Options& opti
   return region;
 }
 
+// A region that is in the configuration and has never served is one whose addition was interrupted.
+Result<ClusterConfig> PlanOnHosts(const Connection& connection, const Options& options) {
+  ClusterConfig config = connection.config;
+  RETURN_IF_ERROR(PullMembership(&config).status());
+  if (const RegionConfig* known = config.FindRegion(options.region)) {
+    if (!known->bootstrap_from.empty() && !AwaitRegionReady(*known, 0).ok()) {
+      return config;
+    }
+    return Status::BadRequest(
+        fmt::format("region {} already exists; choose another name", known->name));
+  }
+  RETURN_IF_ERROR(CheckCluster(config, options));
+  ASSIGN_OR_RETURN(const std::string from, ChooseSource(connection, options));
+  return PlanNewRegion(config, options.topology, options.region, from);
+}
+
+Status AddOnHosts(const Globals& globals, const Options& options) {
+  const auto begun = std::chrono::steady_clock::now();
+  ASSIGN_OR_RETURN(const Connection connection, ConnectCluster(globals, kSourceTimeout));
+  RETURN_IF_ERROR(CheckAuthority(*connection.client, kVerb));
+  ASSIGN_OR_RETURN(const ClusterConfig config, PlanOnHosts(connection, options));
+  const RegionConfig& region = *config.FindRegion(options.region);
+  const auto earlier = FindRunning(*connection.client, "add", region);
+  Journal journal(connection.client.get(), "add",
+                  fmt::format("{} --from {}", region.name, region.bootstrap_from),
+                  region.incarnation, earlier ? earlier->id : 0);
+  journal.Begin();
+  Status ready = AnnounceAndSetUp(config, region.name, options.hook);
+  if (ready.ok()) ready = AwaitRegionReady(region, options.wait_s);
+  if (!ready.ok()) {
+    journal.End(core::JournalState::kFailed, {}, {ready.message()});
+    return {ready.code(), ready.message() + "; run the same command again to continue"};
+  }
+  journal.End(core::JournalState::kDone, {});
+  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begun;
+  PrintAdded(globals, region, region.bootstrap_from, took.count(), journal.number());
+  return {};
+}
+
 int Add(const Globals& globals, const Options& options) {
   const auto begun = std::chrono::steady_clock::now();
   const auto config = LoadCluster(globals);
   if (!config.ok()) return PrintError(kVerb, config.status());
+  if (IsOnHosts(*config, options.topology)) {
+    const Status added = AddOnHosts(globals, options);
+    return added.ok() ? kExitOk : PrintError(kVerb, added);
+  }
   auto turn = AwaitTurn(config->data);
   if (!turn.ok()) return PrintError(kVerb, turn.status());
   const auto connection = ConnectCluster(globals, kSourceTimeout);
@@ -230,7 +279,7 @@ void AddRegionMake(CommandLine& line, flags::App* region) {
 void AddRegionAdd(CommandLine& line, flags::App* region) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
-  flags::App* add = line.Add(region, "add", "Add a region to a running local cluster",
+  flags::App* add = line.Add(region, "add", "Add a region to a running cluster",
                              [&globals, options] { return Add(globals, *options); });
   add->example("homeport region add eu --from sh --data ./cluster");
   add->add_option("region", options->region, "The name of the new region")
@@ -240,6 +289,10 @@ void AddRegionAdd(CommandLine& line, flags::App* region) {
                   "Start from a snapshot of this region (default: the first region that\n"
                   "is ready)")
       ->type_name("REGION");
+  add->add_option("--topology", options->topology,
+                  "For a cluster on separate hosts: the topology file that lists the region")
+      ->type_name("FILE");
+  AddHookOption(add, &options->hook);
   add->add_option("--groups", options->groups, "The number of replica groups (three replicas each)")
       ->capture_default_str();
   add->add_option("--nodes", options->nodes,

@@ -1,0 +1,113 @@
+#include "cli/backup/restored_rows.h"
+
+#include <fmt/format.h>
+
+#include <set>
+#include <utility>
+
+#include "cli/backup/stream_archive.h"
+#include "cli/common/journal.h"
+#include "coordination/registry/takeover_registry.h"
+#include "core/io/clock.h"
+#include "core/io/files.h"
+#include "core/messaging/entries/entry.h"
+#include "core/messaging/failover/region_snapshot.h"
+#include "core/os/rocks_store.h"
+
+namespace homeport::cli {
+namespace {
+
+// Deletes the rows that describe the source region itself, as a region snapshot leaves them out.
+Status DropRowsOfSource(uint16_t shards, core::Store* store) {
+  core::WriteBatch batch;
+  for (uint16_t shard = 0; shard < shards; ++shard) {
+    for (int number = 1; number <= UINT8_MAX; ++number) {
+      const auto table = static_cast<core::Table>(number);
+      if (core::GoesAlong(table)) continue;
+      const std::string prefix = core::TablePrefix(core::ShardId(shard), table);
+      store->Scan(prefix, core::PrefixEnd(prefix), [&](std::string_view key, std::string_view) {
+        batch.Delete(key);
+        return true;
+      });
+    }
+  }
+  batch.Delete(core::FreezeKey());
+  return store->Write(batch);
+}
+
+// A stream ends at its first entry after `until_ms`. It also ends where it announces a failover that
+// the backup does not know, because the archive may have entries beyond that failover's cuts.
+Status ApplyArchive(const std::string& archive, const Manifest& backup, int64_t until_ms,
+                    core::ApplyContext context, core::Store* store) {
+  const core::Takeovers failovers = core::LoadTakeovers(*store);
+  context.takeovers = &failovers;
+  std::set<core::StreamId> ended;
+  core::WriteBatch batch;
+  return ReadArchive(archive, backup, until_ms, [&](const ArchivedEntry& entry) -> Status {
+    if (ended.contains(entry.stream) || failovers.IsDead(entry.stream.incarnation())) return {};
+    core::ApplySummary summary;
+    batch.Clear();
+    RETURN_IF_ERROR(core::ApplyEntry(*store, context, entry.stream, entry.seq, entry.payload,
+                                     &batch, &summary));
+    const bool is_new_failover = summary.takeover && summary.takeover->number > failovers.count();
+    if (summary.written_at.count() <= until_ms && !is_new_failover) return store->Write(batch);
+    ended.insert(entry.stream);
+    return {};
+  });
+}
+
+Result<core::Takeovers> FailOverAll(const ClusterConfig& original, const ClusterConfig& restored,
+                                    core::Store* store) {
+  core::Takeovers failovers = core::LoadTakeovers(*store);
+  for (const core::RegionConfig* old : original.AllIncarnations()) {
+    if (failovers.IsDead(old->incarnation)) continue;
+    const core::RegionConfig* same_name = restored.FindRegion(old->name);
+    const core::RegionConfig& successor = same_name != nullptr ? *same_name : restored.regions[0];
+    core::Takeover failover{failovers.count() + 1, {old->incarnation}, successor.incarnation, {}};
+    for (uint16_t shard = 0; shard < original.shards; ++shard) {
+      const core::StreamId stream(old->incarnation, core::ShardId(shard));
+      failover.cuts.push_back({stream, core::AppliedSeq(*store, stream)});
+    }
+    RETURN_IF_ERROR(failovers.Learn(std::move(failover)));
+  }
+  core::WriteBatch batch;
+  batch.Put(core::TakeoversKey(), core::EncodeTakeovers(failovers));
+  RETURN_IF_ERROR(store->Write(batch));
+  return failovers;
+}
+
+}  // namespace
+
+Result<router::Seed> PrepareRestoredRows(const BackupRepository& repository, const Manifest& backup,
+                                         int64_t until_ms, const ClusterConfig& original,
+                                         const ClusterConfig& restored, const std::string& dir) {
+  RETURN_IF_ERROR(core::MakeDirectories(dir));
+  for (const BackupFile& file : backup.files) {
+    RETURN_IF_ERROR(repository.CheckObject(file, dir + '/' + file.file.name));
+  }
+  RETURN_IF_ERROR(core::SyncDirectory(dir));
+  ASSIGN_OR_RETURN(const auto store, core::RocksStore::Open(dir));
+  // No entry addresses a new incarnation, so the same rows serve all of them.
+  const core::Incarnation any = restored.regions.front().incarnation;
+  RETURN_IF_ERROR(DropRowsOfSource(original.shards, store.get()));
+  RETURN_IF_ERROR(core::FinishSnapshot(original.shards, backup.incarnation, any, store.get()));
+  // That has marked the streams as missing from the relay log, but nobody can ask for them.
+  RETURN_IF_ERROR(DropRowsOfSource(original.shards, store.get()));
+  RETURN_IF_ERROR(ApplyArchive(repository.StreamsOf(backup.id), backup, until_ms,
+                               {any, original.shards}, store.get()));
+  coordination::TakeoverRecord record;
+  ASSIGN_OR_RETURN(record.state.committed, FailOverAll(original, restored, store.get()));
+  RETURN_IF_ERROR(store->Flush());
+
+  record.by = WhoAsks();
+  record.at = core::WallNow();
+  router::Seed seed{restored.cluster, {}};
+  seed.rows[std::string(coordination::kTakeoversKey)] = coordination::EncodeTakeoverRecord(record);
+  for (const core::RegionConfig& gone : restored.removed) {
+    seed.rows[coordination::IncarnationKey(gone.incarnation)] = coordination::EncodeIncarnation(
+        {gone.incarnation, gone.name, coordination::IncarnationState::kDead, record.at});
+  }
+  return seed;
+}
+
+}  // namespace homeport::cli

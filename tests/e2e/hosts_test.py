@@ -1,0 +1,207 @@
+"""Clusters on separate hosts: planning, setting up, and changing the regions while they serve."""
+
+import json
+import os
+import pathlib
+import socket
+import subprocess
+import sys
+
+import cluster as c
+from node_cluster import Traffic
+from planned_cluster import PlannedCluster
+from secure_cluster import run_stories
+
+BAD_REQUEST, REFUSED = 18, 23
+LIGHT = 'secure = false\nstore = "embedded"'
+
+
+def texts(cluster, user):
+    return [body.decode() for _, body in cluster.inbox(user)[0]]
+
+
+def deliver(cluster, sender, receiver, text):
+    cluster.run("send", "--from", sender, "--to", receiver, text)
+    c.wait_for(f"{receiver} has {text}", lambda: text in texts(cluster, receiver))
+
+
+def starts_on(cluster, region):
+    return [cluster.log(host).count(" has started as pid") for host in cluster.hosts_of(region)]
+
+
+def planning():
+    with PlannedCluster("sh,hk,ca", up=False) as cluster:
+        good = cluster.topology.read_text()
+        for bad, words in ((good.replace("zones", "zone"), "zones"),
+                           (good.replace(".1.3", ".1.3:7100"), "without a port"),
+                           (good.replace(cluster.host("sh", "a"), "-oProxyCommand=x"), "zones.a"),
+                           (good.replace('"hk"', '"sh"'), "twice"),
+                           (good.replace("segment_bytes", "segment_byte"), "segment_byte"),
+                           (good + "\n[auth]\nissuer = 'i'\naudience = 'a'\nsubject = 'name'\n"
+                            "keys = 'missing.pem'\n", "missing.pem")):
+            cluster.topology.write_text(bad)
+            done = subprocess.run(cluster.command(("cluster", "plan", cluster.topology)),
+                                  capture_output=True, text=True)
+            c.check(done.returncode > 2 and words in done.stderr, done)
+            c.check(not os.path.exists(cluster.data), "nothing was written")
+        cluster.topology.write_text(good, encoding="utf-16", newline="\r\n")
+        plan = cluster.json("cluster", "plan", cluster.topology)
+        c.check(len(plan["hosts"]) == 9 and not plan["warnings"], plan)
+        c.check(cluster.json("cluster", "plan", cluster.topology) == plan, "planning is idempotent")
+        for host in plan["hosts"]:
+            files = json.loads(pathlib.Path(host["bundle"]).read_text())["files"]
+            keys = {pathlib.Path(name).stem for name in files if name.endswith(".key")}
+            own = {name for name in host["processes"] if "etcd" not in name}
+            c.check(keys == own | {"client"}, f"{host} has the keys {keys}")
+        checked = cluster.json("config", "check", "--offline", "--strict")
+        c.check(checked["valid"] and not checked["compared"], checked)
+
+        cluster.is_over.set()
+        cluster.starter.join()
+        first, second = cluster.hosts_of("sh")[:2]
+        c.check(cluster.set_up(first).returncode == 0, "the host is set up")
+        c.check(cluster.set_up(first).returncode == 0, "and once more")
+        bundle = pathlib.Path(cluster.data, "hosts", f"{first}.bundle")
+        text = bundle.read_text()
+        for bad, words in ((text[:500], "cut off"),
+                           (text.replace("certs/ca.crt", "../ca.crt"), "is invalid"),
+                           (text.replace(first, second), "was set up as")):
+            bundle.write_text(bad)
+            done = cluster.set_up(first)
+            c.check(done.returncode in (BAD_REQUEST, REFUSED) and words in done.stderr, done)
+
+        config = pathlib.Path(cluster.data, "cluster.toml")
+        config.write_text(config.read_text().replace(f"{second}:7110", f"{first}:7120"))
+        warnings = cluster.json("config", "check", "--offline")["warnings"]
+        c.check([one["check"] for one in warnings] == ["replicas"], warnings)
+
+
+def readiness():
+    """homeportd tells systemd when it serves, and `config check` sees an edited file."""
+    with c.Cluster(regions="sh", up=False) as cluster, \
+            socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+        cluster.run("init", "--regions", "sh", "--shards", 2)
+        config = pathlib.Path(cluster.data, "cluster.toml")
+        systemd.bind(f"{cluster.root}/notify")
+        systemd.settimeout(60)
+
+        def start(name, **environment):
+            return subprocess.Popen([cluster.bin, "host", "run", name, "--config", config],
+                                    env={**os.environ, **environment}, stderr=subprocess.DEVNULL)
+        c.check(start("sh-node-7").wait() == 78, "an unknown process must not be restarted")
+        running = [start("coordinator"), start("sh-node", NOTIFY_SOCKET=systemd.getsockname())]
+        try:
+            c.check(b"READY" not in systemd.recv(4096), "it is not ready without its replicas")
+            running += [start(f"sh-replica-{number}") for number in (1, 2, 3)]
+            c.wait_for("READY=1", lambda: b"READY=1" in systemd.recv(4096))
+            cluster.run("user", "create", "alice", "--home", "sh")
+            c.check(cluster.json("config", "check")["compared"], "the cluster was asked")
+            config.write_text("linger_ms = 7\n" + config.read_text())
+            cluster.refused(1, "", "config", "check")
+            status = cluster.json("status")
+            c.check(not status["configs_agree"]
+                    and all(one["config_differs"] == ["settings"] for one in status["versions"]),
+                    status["versions"])
+        finally:
+            for process in running:
+                process.kill()
+                process.wait()
+
+
+def add_and_remove():
+    with PlannedCluster("sh,hk", LIGHT) as cluster:
+        with Traffic(cluster) as traffic:
+            traffic.keeps_order = False
+            starts = starts_on(cluster, "sh")
+            stale = pathlib.Path(cluster.root, "stale.toml")
+            stale.write_text(pathlib.Path(cluster.data, "cluster.toml").read_text())
+            cluster.describe("eu")
+            cluster.refused(REFUSED, "region add eu", "cluster", "plan", cluster.topology)
+            cluster.run("region", "add", "eu", "--topology", cluster.topology,
+                        "--hook", cluster.hook, timeout=300)
+            traffic.flows("after the addition")
+            cluster.create("eve", "eu")
+            cluster.run("user", "migrate", "sender0", "--to", "eu")
+            deliver(cluster, "eve", "sender1", "from eu")
+            c.check(starts_on(cluster, "sh") == starts, "no process of sh was restarted")
+            subprocess.run([cluster.bin, "config", "pull", "--config", stale], check=True)
+            c.check('name = "eu"' in stale.read_text(), "another operator gets the region")
+
+            # A host that has not been given the new file still knows the region after a restart.
+            cluster.power_off(cluster.host("sh", "c"))
+            cluster.power_on(cluster.host("sh", "c"))
+            cluster.await_healthy()
+            c.check(cluster.json("status")["configs_agree"], "the configurations agree")
+
+            # hk was one of the first regions, so account names are bound there.
+            cluster.refused(BAD_REQUEST, "--confirm=hk", "region", "remove", "hk")
+            cluster.run("region", "remove", "hk", "--confirm=hk", "--hook", cluster.hook,
+                        timeout=300)
+            cluster.power_off(*cluster.hosts_of("hk")[::2])
+            cluster.await_healthy()
+            traffic.flows("after the removal")
+            c.wait_for("every node has adopted it", lambda: cluster.json("status")["configs_agree"])
+        for name in (*traffic.names, "receiver", "eve"):
+            cluster.refused(16, "TAKEN", "user", "create", name, "--home", "sh")
+        for number in range(8):
+            cluster.create(f"newcomer{number}", "eu")
+        c.check([one["region"] for one in cluster.json("status")["regions"]] == ["sh", "eu"],
+                "hk is gone")
+
+
+def rejoin():
+    """With etcd and TLS, a host and then a whole region are lost and come back."""
+    with PlannedCluster("sh,hk,ca") as cluster:
+        cluster.await_healthy()
+        cluster.create("alice", "sh")
+        cluster.create("bob", "hk")
+        deliver(cluster, "alice", "bob", "first")
+
+        lost = cluster.host("sh", "a")
+        cluster.wipe(lost)
+        deliver(cluster, "alice", "bob", "without a")
+        refused = cluster.set_up(lost)
+        c.check(refused.returncode == REFUSED and "--replace" in refused.stderr, refused)
+        replaced = cluster.set_up(lost, "--replace")
+        c.check(replaced.returncode == 0, replaced)
+        cluster.await_healthy()
+
+        address = cluster.region("sh")["api"]
+        starts = starts_on(cluster, "hk")
+        cluster.power_off(*cluster.hosts_of("sh"))
+        cluster.run("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")
+        deliver(cluster, "alice", "bob", "at hk")
+        cluster.power_on(*cluster.hosts_of("sh"))
+        back = cluster.json("region", "rejoin", "sh", "--hook", cluster.hook, "--wait", 120,
+                            timeout=400)
+        c.check(back["left"] == 0 and not back["waits_for"], back)
+        cluster.run("region", "failback", "sh")
+        cluster.run("region", "remove", back["former"], f"--confirm={back['former']}",
+                    "--hook", cluster.hook)
+        c.check(cluster.region("sh")["api"] == address, "clients keep their address")
+        c.check(cluster.json("user", "show", "alice")["home"] == "sh", "alice is home")
+        cluster.await_healthy()
+        deliver(cluster, "alice", "bob", "home again")
+        c.check(texts(cluster, "bob") == ["first", "without a", "at hk", "home again"], "once each")
+        c.check(starts_on(cluster, "hk") == starts, "no process of hk was restarted")
+        c.check(cluster.json("verify")["equal"], "all copies are equal")
+
+
+def restore_to_hosts():
+    with c.Cluster(processes=False, regions="sh,hk", options=("--shards", 2)) as original, \
+            PlannedCluster("sh", LIGHT, up=False) as cluster:
+        original.run("user", "create", "alice", "--home", "sh")
+        original.run("user", "create", "bob", "--home", "hk")
+        deliver(original, "alice", "bob", "kept")
+        original.run("backup", "create", "--to", f"{original.root}/backups")
+        cluster.run("backup", "restore", "--from", f"{original.root}/backups",
+                    "--topology", cluster.topology)
+        refused = cluster.set_up(cluster.host("sh", "a"))
+        c.check(refused.returncode == BAD_REQUEST and "--seed" in refused.stderr, refused)
+        cluster.run("cluster", "apply", "--hook", f'{cluster.hook} --seed "{cluster.data}/seed"')
+        deliver(cluster, "alice", "bob", "new")
+        c.check(texts(cluster, "bob") == ["kept", "new"], texts(cluster, "bob"))
+
+
+if __name__ == "__main__":
+    run_stories(sys.argv[1:], (planning, readiness, add_and_remove, rejoin, restore_to_hosts))
