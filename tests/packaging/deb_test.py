@@ -138,7 +138,7 @@ class PackagesTest(unittest.TestCase):
         sh(rf"""sed -E 's/^#([a-z[])/\1/' {EXAMPLES}/topology.toml >all-keys.toml
             homeport cluster plan all-keys.toml --out all-keys-plan
             sed -E 's/^#([a-z[])/\1/' {EXAMPLES}/cluster.toml >all-keys.toml
-            homeport config check all-keys.toml""")
+            homeport config check --offline all-keys.toml""")
 
     def test_06_the_units_are_valid_and_hardened(self):
         self.assertEqual(sh("systemd-analyze verify homeport@sh-node-1.service homeport.target "
