@@ -5,6 +5,7 @@
 
 #include <thread>
 
+#include "core/input.h"
 #include "core/io/clock.h"
 #include "core/io/files.h"
 
@@ -106,8 +107,14 @@ bool HasEtcdData(const HostProcess& member) {
 bool IsKnownToOtherMembers(const HostProcess& member) {
   if (member.etcd->endpoints.size() == 1) return false;
   const Result<std::string> listed = Etcdctl(member, {"member", "list", "--command-timeout=1s"});
-  return listed.ok() &&
-         listed->find(fmt::format(", started, {},", member.name)) != std::string::npos;
+  if (!listed.ok()) return false;
+  // A line is "ID, started, NAME, PEER URLS, CLIENT URLS, ...". A founding member has a name from
+  // the beginning, but no client URLs until it has run.
+  for (const core::TextLine& line : core::LinesOf(*listed)) {
+    const std::vector<std::string> fields = SplitCommas(line.text);
+    if (fields.size() > 4 && fields[2] == member.name) return fields[4].starts_with("http");
+  }
+  return false;
 }
 
 Status ReplaceEtcdMember(const HostProcess& member) {

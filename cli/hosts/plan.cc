@@ -39,14 +39,15 @@ Status CreateEtcdCertificates(const ClusterConfig& config) {
   RETURN_IF_ERROR(core::MakeDirectories(store.directory() + "/hosts"));
   if (const std::string own = store.directory() + "/client"; !core::Exists(own + ".crt")) {
     RETURN_IF_ERROR(store.Issue(own, {config.cluster, "", core::Role::kAdmin, "etcd-operator"}, {},
-                                kAuthorityLifetime));
+                                kAuthorityLifetime, core::SubjectField::kOrganization));
   }
   for (const std::string& host : HostNamesOf(config)) {
     const std::string stem = EtcdStemOf(config, host);
     if (core::Exists(stem + ".crt")) continue;
     // etcd's JSON gateway reaches its own member through the loopback address.
     RETURN_IF_ERROR(store.Issue(stem, {config.cluster, "", core::Role::kCoordinator, "etcd"},
-                                {host, "127.0.0.1"}, kAuthorityLifetime));
+                                {host, "127.0.0.1"}, kAuthorityLifetime,
+                                core::SubjectField::kOrganization));
   }
   return {};
 }

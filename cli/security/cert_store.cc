@@ -74,11 +74,11 @@ Status CertStore::AddAuthority() const {
 }
 
 Status CertStore::Issue(const std::string& stem, const core::PeerIdentity& identity,
-                        const std::vector<std::string>& hosts,
-                        std::chrono::seconds lifetime) const {
+                        const std::vector<std::string>& hosts, std::chrono::seconds lifetime,
+                        core::SubjectField subject) const {
   ASSIGN_OR_RETURN(const core::CertifiedKey authority, Authority());
   ASSIGN_OR_RETURN(const core::CertifiedKey issued,
-                   core::IssueCertificate(authority, identity, hosts, lifetime));
+                   core::IssueCertificate(authority, identity, hosts, lifetime, subject));
   RETURN_IF_ERROR(core::WriteFileAtomically(stem + ".key", issued.key, Readers::kOwner));
   return core::WriteFileAtomically(stem + ".crt", issued.certificate);
 }

@@ -37,7 +37,8 @@ class CertStore {
   Files CreateMissing(std::chrono::seconds lifetime) const;
   // Writes STEM.crt and STEM.key.
   core::Status Issue(const std::string& stem, const core::PeerIdentity& identity,
-                     const std::vector<std::string>& hosts, std::chrono::seconds lifetime) const;
+                     const std::vector<std::string>& hosts, std::chrono::seconds lifetime,
+                     core::SubjectField subject = core::SubjectField::kCommonName) const;
   // Replaces every certificate in the directory by one with a new key, signed by the newest CA.
   Files Renew(std::chrono::seconds lifetime) const;
   // Adds a new CA to the trusted ones, and signs with it from now on.

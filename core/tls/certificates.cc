@@ -35,7 +35,7 @@ void AddExtension(X509* certificate, X509* issuer, int nid, const std::string& v
 }
 
 Certificate NewCertificate(const std::string& common_name, EVP_PKEY* key,
-                           std::chrono::seconds lifetime) {
+                           std::chrono::seconds lifetime, int name_field = NID_commonName) {
   Certificate certificate(X509_new());
   const Owned<BIGNUM, BN_free> serial(BN_new());
   CHECK(certificate != nullptr && serial != nullptr, "out of memory");
@@ -47,7 +47,7 @@ Certificate NewCertificate(const std::string& common_name, EVP_PKEY* key,
       X509_gmtime_adj(X509_getm_notBefore(made), -kBackdatedBy.count()) != nullptr &&
       X509_gmtime_adj(X509_getm_notAfter(made), lifetime.count()) != nullptr &&
       X509_NAME_add_entry_by_NID(
-          X509_get_subject_name(made), NID_commonName, MBSTRING_ASC,
+          X509_get_subject_name(made), name_field, MBSTRING_ASC,
           reinterpret_cast<const unsigned char*>(common_name.data()),
           static_cast<int>(std::min(common_name.size(), kCommonNameBytesMax)), -1, 0) == 1 &&
       X509_set_pubkey(made, key) == 1;
@@ -104,7 +104,7 @@ Result<CertifiedKey> FindAuthority(std::string_view bundle, const std::string& b
 
 Result<CertifiedKey> IssueCertificate(const CertifiedKey& authority, const PeerIdentity& identity,
                                       const std::vector<std::string>& hosts,
-                                      std::chrono::seconds lifetime) {
+                                      std::chrono::seconds lifetime, SubjectField subject) {
   const std::string uri = FormatIdentity(identity);
   if (ParseIdentity(uri) != identity) {
     return Status::BadRequest(fmt::format(
@@ -122,7 +122,9 @@ Result<CertifiedKey> IssueCertificate(const CertifiedKey& authority, const PeerI
   ASSIGN_OR_RETURN(const Key issuer_key, openssl::ParsePrivateKey(authority.key, "the CA's key"));
   X509* const issuer = issuers.front().get();
   const Key key = openssl::NewKey();
-  const Certificate certificate = NewCertificate(identity.name, key.get(), lifetime);
+  const Certificate certificate =
+      NewCertificate(identity.name, key.get(), lifetime,
+                     subject == SubjectField::kCommonName ? NID_commonName : NID_organizationName);
   X509* const made = certificate.get();
   AddExtension(made, issuer, NID_basic_constraints, "critical,CA:FALSE");
   AddExtension(made, issuer, NID_key_usage, "critical,digitalSignature");

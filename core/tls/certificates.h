@@ -35,11 +35,16 @@ CertifiedKey NewAuthority(const std::string& cluster, std::chrono::seconds lifet
 Result<CertifiedKey> FindAuthority(std::string_view bundle, const std::string& bundle_file,
                                    const std::string& key, const std::string& key_file);
 
+// Where a certificate's subject has the holder's name. etcd takes a common name for a user's name,
+// and logs a warning for each JSON request that has one.
+enum class SubjectField : uint8_t { kCommonName, kOrganization };
+
 // Returns a certificate for a new key. `hosts` are the names and addresses by which browsers and
 // other HTTPS clients reach its holder. Returns kBadRequest if the identity or a host is invalid.
 Result<CertifiedKey> IssueCertificate(const CertifiedKey& authority, const PeerIdentity& identity,
                                       const std::vector<std::string>& hosts,
-                                      std::chrono::seconds lifetime);
+                                      std::chrono::seconds lifetime,
+                                      SubjectField subject = SubjectField::kCommonName);
 
 // Returns one description for each certificate in the PEM text, or kBadRequest if there is none.
 Result<std::vector<CertificateInfo>> DescribeCertificates(std::string_view pem,

@@ -26,6 +26,7 @@
 #include "daemon/coordination/region_takeovers.h"
 #include "daemon/health/pulse.h"
 #include "daemon/health/region_problems.h"
+#include "daemon/health/user_census.h"
 #include "daemon/region/known_elsewhere.h"
 #include "daemon/region/region_directory.h"
 #include "daemon/region/region_groups.h"
@@ -216,6 +217,7 @@ class HostLoop : public RegionHost {
   std::unique_ptr<core::ZmtpRouter> clients_;
   std::unique_ptr<quorum_queue::QueueKeeper> keeper_;
   const core::SnapshotKey front_key_;
+  UserCensus census_{directory_.store.get(), config_.shards, self_.incarnation};
   core::Poller poller_;
   Pulse pulse_;
   std::vector<replicator::RegionEffect> effects_;

@@ -604,6 +604,7 @@ void HostLoop::Publish(Instant now) {
   figures.queue_sends_dropped = queues_.sends_dropped();
   figures.queue_malformed = queues_.malformed();
   figures.relay_bytes = RelayBytes();
+  figures.users = census_.Poll(now);
   figures.compaction_debt_bytes = directory_.store->CompactionDebtBytes();
   if (const auto free = core::DiskFreeBytes(directory_.dir); free.ok()) {
     figures.disk_free_bytes = *free;

@@ -321,6 +321,10 @@ void RegionMetrics::Update(const RegionFigures& figures) {
   Set("compaction_debt_bytes",
       "Estimated bytes that compactions of the row store have yet to rewrite.",
       static_cast<double>(figures.compaction_debt_bytes));
+  if (figures.users) {
+    Set("users", "Registered users whose home is this region.",
+        static_cast<double>(*figures.users));
+  }
   Set("disk_free_bytes", "Free space on the disk of the region's directory.",
       static_cast<double>(figures.disk_free_bytes));
   UpdateShards(figures);

@@ -47,6 +47,7 @@ struct RegionFigures {
   uint64_t relay_bytes = 0;
   uint64_t compaction_debt_bytes = 0;
   uint64_t disk_free_bytes = 0;
+  std::optional<uint64_t> users;
   std::vector<RegionReport::Node> nodes;
 };
 

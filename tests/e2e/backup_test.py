@@ -94,7 +94,7 @@ def whole_cluster():
             copy.refused(16, "TAKEN", "name", "claim", "wonderland", "--user", "bob")
             fresh = [send(copy, "new"), copy.json("user", "create", "late", "--home", "sh")["uin"]]
             c.check(min(map(int, fresh)) > max(map(int, issued)), (fresh, issued))
-            copy.run("send", "--from", "bob", "--group", "team", "again")
+            copy.run("send", "--from", "alice", "--group", "team", "again")
             c.wait_for("new messages", lambda: {"new", "again"} <= set(texts(copy, "bob")))
             copy.run("user", "migrate", "alice", "--to", "hk")
             c.check(copy.json("verify")["equal"], "the regions are equal")
@@ -182,6 +182,7 @@ def point_in_time():
 def under_traffic():
     """Every message that was acknowledged before the backup is delivered once after the restore."""
     with NodeCluster() as original:
+        original.up()
         with Traffic(original) as traffic:
             acknowledged = dict(traffic.sent)
             original.run("backup", "create", "--to", backups_of(original))
