@@ -19,6 +19,7 @@ namespace {
 
 constexpr std::string_view kUnitPrefix = "homeport@";
 constexpr const char* kEnabledUnits = "/etc/systemd/system/homeport.target.wants";
+constexpr const char* kDropInDirectory = "/etc/systemd/system/homeport@.service.d";
 // Set for a process that must end with its supervisor.
 constexpr const char* kSupervisedVariable = "HOMEPORT_SUPERVISED";
 constexpr std::chrono::seconds kRestartAfter{1};
@@ -29,6 +30,24 @@ Status Systemctl(std::vector<std::string> arguments, const std::vector<std::stri
   arguments.insert(arguments.begin(), "systemctl");
   arguments.insert(arguments.end(), units.begin(), units.end());
   return RunToSuccess("systemctl " + arguments[1], {arguments});
+}
+
+// The unit can write only below its default data directory, and must not start on an empty mount
+// point.
+Status AllowDataDirectory(const std::string& data) {
+  if (data.find_first_of("\"\\%\n") != std::string::npos) {
+    return Status::BadRequest(
+        fmt::format("a systemd unit cannot name the directory {}", Printable(data)));
+  }
+  const std::string file = std::string(kDropInDirectory) + "/data.conf";
+  const std::string content = fmt::format(
+      "# Written by `homeport host setup`.\n[Unit]\nRequiresMountsFor=\"{0}\"\n"
+      "[Service]\nReadWritePaths=\"{0}\"\n",
+      data);
+  if (const auto before = core::ReadFile(file); before.ok() && *before == content) return {};
+  RETURN_IF_ERROR(core::MakeDirectories(kDropInDirectory));
+  RETURN_IF_ERROR(core::WriteFileAtomically(file, content));
+  return RunToSuccess("systemctl daemon-reload", {{"systemctl", "daemon-reload"}});
 }
 
 class HostSupervisor {
@@ -104,6 +123,7 @@ Status StartServices(const ClusterConfig& config, const std::string& host) {
   std::erase_if(obsolete, [&](const std::string& unit) {
     return !unit.starts_with(kUnitPrefix) || std::ranges::count(units, unit) > 0;
   });
+  RETURN_IF_ERROR(AllowDataDirectory(config.data));
   RETURN_IF_ERROR(Systemctl({"disable", "--quiet", "--now"}, obsolete));
   if (!units.empty()) units.emplace_back("homeport.target");
   RETURN_IF_ERROR(Systemctl({"enable", "--quiet"}, units));
