@@ -18,6 +18,8 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, stream: "hk/0"}
             exp_annotations:
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operations.md#a-region-needs-a-bootstrap
               summary: >-
                 Region sh cannot replay stream hk/0 and must be rebuilt.
               description: >-
@@ -39,6 +41,8 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, stream: "hk/0"}
             exp_annotations:
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operations.md#an-entry-is-on-no-replica
               summary: >-
                 Region sh cannot find a committed entry of stream hk/0 on any replica.
               description: >-
@@ -60,6 +64,8 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh}
             exp_annotations:
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operations.md#an-entry-is-on-no-replica
               summary: >-
                 Region sh has committed entries that no replica holds (count: 3).
               description: >-
@@ -82,6 +88,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: no_quorum}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-replica-is-down
               summary: >-
                 Region sh cannot commit writes, because fewer than two of three replicas confirm
                 them.
@@ -105,6 +112,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: replicas_full}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-disk-is-full
               summary: >-
                 Region sh refuses writes, because its replicas' disks are full or nearly full.
               description: >-
@@ -128,6 +136,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: store_failing}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#the-row-store-fails
               summary: >-
                 Region sh cannot write to its row store.
               description: >-
@@ -150,6 +159,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: relay_log_full}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-disk-is-full
               summary: >-
                 Region sh cannot apply other regions' writes, because the disk of its relay log is
                 full.
@@ -172,6 +182,8 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: lease_lost}
             exp_annotations:
+              runbook_url: "file:///usr/share/doc/homeport/docs/operations.md\
+                #the-coordination-store-is-unreachable"
               summary: >-
                 Region sh refuses all writes, because it does not hold its lease.
               description: >-
@@ -195,6 +207,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: loop_stuck}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-daemon-is-stuck
               summary: >-
                 A daemon or node of region sh serves no requests, because its event loop is blocked.
               description: >-
@@ -217,6 +230,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: clock}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-clock-is-wrong
               summary: >-
                 Region sh has detected a wall clock that jumped or is ahead of its own.
               description: >-
@@ -238,6 +252,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: replica, region: sh, instance: "sh-1:7111"}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#when-something-fails
               summary: >-
                 Prometheus cannot scrape sh-1:7111 (job replica, region sh).
               description: >-
@@ -258,6 +273,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#when-something-fails
               summary: >-
                 Region sh is not ready to serve all its users.
               description: >-
@@ -278,6 +294,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/monitoring.md#problems
               summary: >-
                 Region sh cannot commit or apply writes.
               description: >-
@@ -297,6 +314,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, from: hk}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-region-is-cut-off
               summary: >-
                 Replication from region hk to region sh lags by 31 s.
               description: >-
@@ -318,6 +336,8 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, from: hk}
             exp_annotations:
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operations.md#a-region-needs-a-bootstrap
               summary: >-
                 Region sh no longer retains entries for region hk, which is past the retention
                 limit.
@@ -341,6 +361,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, node: "2", instance: "10.77.1.11:7101"}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/zones.md#a-node-or-a-zone-is-down
               summary: >-
                 The node at 10.77.1.11:7101 receives no heartbeats from node 2 of region sh.
               description: >-
@@ -364,6 +385,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, node: "2"}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/zones.md#a-node-is-behind
               summary: >-
                 Node 2 of region sh has not yet applied 10001 committed entries.
               description: >-
@@ -387,6 +409,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: regional_store, instance: "10.77.1.11:7101"}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/zones.md#the-regional-store-is-down
               summary: >-
                 The node at 10.77.1.11:7101 cannot use the regional store of region sh.
               description: >-
@@ -408,6 +431,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, replica: "2"}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-disk-is-full
               summary: >-
                 Replica 2 of region sh refuses entries, because its disk is full.
               description: >-
@@ -428,6 +452,8 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh}
             exp_annotations:
+              runbook_url: "file:///usr/share/doc/homeport/docs/operations.md\
+                #a-directory-was-restored-from-a-backup"
               summary: >-
                 Region sh has replicas that respond but are not admitted (count: 2).
               description: >-
@@ -454,6 +480,8 @@ tests:
         exp_alerts:
           - exp_labels: {certificate: process, instance: "10.77.1.11:7101"}
             exp_annotations:
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/security_runbooks.md#renewing-certificates
               summary: >-
                 The `process` certificate of 10.77.1.11:7101 has less than 14 days of validity left.
               description: >-
@@ -475,6 +503,8 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "10.77.1.11:7101"}
             exp_annotations:
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/security_runbooks.md#renewing-certificates
               summary: >-
                 The process at 10.77.1.11:7101 cannot use its new TLS files.
               description: >-
@@ -496,6 +526,8 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "10.77.1.11:7101"}
             exp_annotations:
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/security_runbooks.md#rotating-the-token-keys
               summary: >-
                 The process at 10.77.1.11:7101 cannot update the keys that verify tokens.
               description: >-
@@ -518,6 +550,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "10.77.1.11:7101"}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/homeport/docs/security.md#the-audit-log
               summary: >-
                 The process at 10.77.1.11:7101 has dropped audit records in the last 15 minutes.
               description: >-

@@ -1,6 +1,7 @@
-"""promtool accepts the alert rules, and each rule has a case that fires and one that is quiet."""
+"""promtool accepts the alert rules, and each has a runbook, a firing case and a quiet case."""
 
 import pathlib
+import re
 import shutil
 import subprocess
 
@@ -11,7 +12,12 @@ try:
 except ImportError:
     c.skip("no PyYAML here: apt-get install python3-yaml")
 
-FOLDER = pathlib.Path(__file__).resolve().parents[2] / "docker/prometheus"
+PROJECT = pathlib.Path(__file__).resolve().parents[2]
+FOLDER = PROJECT / "docker/prometheus"
+RULES = [rule for group in yaml.safe_load((FOLDER / "alerts.yml").read_text())["groups"]
+         for rule in group["rules"] if "alert" in rule]
+# The package installs the pages of docs/ here.
+RUNBOOK_URL = re.compile(r"file:///usr/share/doc/homeport/(docs/\w+\.md)#([\w-]+)")
 
 
 def promtool(*args):
@@ -20,9 +26,25 @@ def promtool(*args):
     c.check(done.returncode == 0, f"promtool {' '.join(args)}:\n{done.stdout}{done.stderr}")
 
 
+def anchors_of(page):
+    prose = re.sub(r"(?ms)^ *```.*?^ *```", "", page.read_text())
+    return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-")
+            for title in re.findall(r"(?m)^#+ (.+)$", prose)}
+
+
+def check_every_rule_has_a_runbook():
+    for rule in RULES:
+        name, annotations = rule["alert"], rule["annotations"]
+        url = RUNBOOK_URL.fullmatch(annotations.get("runbook_url", ""))
+        c.check(url, f"{name} has no runbook_url that points into the installed manual")
+        page, anchor = url.groups()
+        c.check(anchor in anchors_of(PROJECT / page), f"{name}: {page} has no heading #{anchor}")
+        c.check(f"{page}#{anchor}." in annotations["description"],
+                f"the description of {name} names another runbook than its runbook_url")
+
+
 def check_every_rule_has_cases():
-    groups = yaml.safe_load((FOLDER / "alerts.yml").read_text())["groups"]
-    rules = {rule["alert"] for group in groups for rule in group["rules"] if "alert" in rule}
+    rules = {rule["alert"] for rule in RULES}
     tests = yaml.safe_load((FOLDER / "alerts_test.yml").read_text())["tests"]
     cases = [case for test in tests for case in test.get("alert_rule_test", [])]
     firing = {case["alertname"] for case in cases if case.get("exp_alerts")}
@@ -34,6 +56,7 @@ def check_every_rule_has_cases():
 
 
 def main():
+    check_every_rule_has_a_runbook()
     check_every_rule_has_cases()
     if shutil.which("promtool") is None:
         c.skip("no promtool here: apt-get install prometheus")
