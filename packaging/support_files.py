@@ -53,6 +53,7 @@ def copied_files() -> Iterator[tuple[str, Path]]:
     yield "lib/systemd/system/homeport.target", PACKAGING / "systemd/homeport.target"
     yield "lib/sysusers.d/homeport.conf", PACKAGING / "systemd/sysusers.conf"
     yield "share/homeport/prometheus/alerts.yml", PROJECT / "docker/prometheus/alerts.yml"
+    yield "share/homeport/grafana/homeport.json", PROJECT / "docker/grafana/homeport.json"
     for example in sorted(PACKAGING.glob("examples/*")):
         yield f"share/doc/homeport/examples/{example.name}", example
     for page in sorted(page for pattern in MANUAL for page in PROJECT.glob(pattern)):

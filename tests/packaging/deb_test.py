@@ -89,7 +89,8 @@ class PackagesTest(unittest.TestCase):
         self.assertEqual(sh("stat -c '%U:%G %a' /var/lib/homeport"), "homeport:homeport 750")
         self.assertEqual(sh("systemctl is-enabled homeport.target"), "enabled")
         sh("test -s /usr/share/doc/homeport/docs/operations.md\n"
-           "test -s /usr/share/homeport/prometheus/alerts.yml")
+           "test -s /usr/share/homeport/prometheus/alerts.yml\n"
+           "test -s /usr/share/homeport/grafana/homeport.json")
 
     def test_02_runs_a_cluster_with_unicode_handles(self):
         # Only these handles need ICU, which dpkg-shlibdeps cannot see.
