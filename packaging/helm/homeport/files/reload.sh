@@ -3,7 +3,7 @@
 trap 'exit 0' TERM
 while :; do
   if ! cmp -s /run/homeport/bundle /tmp/installed.bundle; then
-    cp /run/homeport/bundle /tmp/next.bundle &&
+    cp -f /run/homeport/bundle /tmp/next.bundle &&
       homeport host setup /tmp/next.bundle --dir /etc/homeport --no-start &&
       mv /tmp/next.bundle /tmp/installed.bundle
   fi

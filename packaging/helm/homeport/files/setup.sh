@@ -1,6 +1,6 @@
 # Installs the bundle and formats the volume before the processes start.
 set -eu
-cp /run/homeport/bundle /tmp/installed.bundle
+cp -f /run/homeport/bundle /tmp/installed.bundle
 if ! grep -qF "\"$POD_HOST\"" /tmp/installed.bundle; then
   echo "the bundle is not for $POD_HOST; the topology file must use the pods' full names" >&2
   exit 1
