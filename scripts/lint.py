@@ -4,9 +4,10 @@
     lint.py [--root DIR] [--build DIR]
 
 C++ gets clang-format and clang-tidy. Python gets flake8 and, outside of tests, mypy. A TypeScript
-file gets the scripts `lint` and `typecheck` of its npm package. cmake/released_sources.tsv lists
-the older files. clang-tidy needs the generated headers of the build directory, and its clean
-results are cached under $XDG_CACHE_HOME/homeport/clang-tidy.
+file gets the scripts `lint` and `typecheck` of its npm package. JavaScript below a jsconfig.json
+gets ESLint and tsc. Vendored files are skipped. cmake/released_sources.tsv lists the older files.
+clang-tidy needs the generated headers of the build directory, and its clean results are cached
+under $XDG_CACHE_HOME/homeport/clang-tidy.
 """
 
 import argparse
@@ -20,17 +21,18 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "homeport"
+VENDORED = ("cli/console/uPlot.", "cli/console/web/uPlot.")
 
 
 def output_of(*command: str) -> str:
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
-def passes(*command: str) -> bool:
+def passes(*command: str, name: str = "") -> bool:
     """Runs a checker and prints what it said if it fails."""
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     if done.returncode != 0:
-        print(f"{done.stdout}lint: {command[0]} failed", flush=True)
+        print(f"{done.stdout}lint: {name or command[0]} failed", flush=True)
     return done.returncode == 0
 
 
@@ -41,7 +43,8 @@ def new_files() -> list[str]:
         output_of("git", "init", "--quiet", "--bare", empty)
         names = output_of("git", f"--git-dir={empty}", "--work-tree=.",
                           "ls-files", "-z", "--others", "--exclude-standard")
-    return sorted(name for name in set(names.split("\0")) - released if Path(name).is_file())
+    return sorted(name for name in set(names.split("\0")) - released
+                  if Path(name).is_file() and not name.startswith(VENDORED))
 
 
 class ClangTidy:
@@ -109,6 +112,20 @@ def check_typescript(files: list[str]) -> bool:
                 for step in (["ci"], ["run", "lint"], ["run", "typecheck"])])
 
 
+def jsconfig_of(name: str) -> Path | None:
+    configs = (folder / "jsconfig.json" for folder in Path(name).parents)
+    return next((config for config in configs if config.exists()), None)
+
+
+def check_javascript(files: list[str]) -> bool:
+    # A Node.js that is not Debian's needs NODE_PATH to find the modules of Debian's ESLint. The
+    # default output format needs a package that Debian only recommends.
+    eslint = ["env", "NODE_PATH=/usr/share/nodejs", "eslint", "--format=unix"]
+    configs = sorted({str(jsconfig_of(name)) for name in files})
+    return all([passes(*eslint, *files, name="eslint"),
+                *(passes("tsc", "--project", config) for config in configs)])
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description="Lint the files that are newer than the release.")
     parser.add_argument("--root", default=Path(__file__).resolve().parent.parent)
@@ -118,11 +135,13 @@ def main() -> int:
     files = new_files()
     cpp, python, typescript = ([name for name in files if name.endswith(suffixes)]
                                for suffixes in ((".h", ".cc"), (".py",), (".ts", ".tsx")))
+    javascript = [name for name in files if name.endswith(".js") and jsconfig_of(name)]
     clean = all([not cpp or check_cpp(cpp, arguments.build),
                  not python or check_python(python),
+                 not javascript or check_javascript(javascript),
                  check_typescript(typescript)])
-    print(f"lint: {len(cpp)} C++, {len(python)} Python and {len(typescript)} TypeScript files: "
-          + ("clean" if clean else "FAILED"))
+    print(f"lint: {len(cpp)} C++, {len(python)} Python, {len(javascript)} JavaScript and "
+          f"{len(typescript)} TypeScript files: " + ("clean" if clean else "FAILED"))
     return 0 if clean else 1
 
 
