@@ -5,22 +5,13 @@ import functools
 import http.server
 import json
 import os
-import shutil
-import socket
-import subprocess
-import tempfile
 import threading
 import urllib.parse
-import urllib.request
 
 import api
 import api_cluster
 import cluster as c
-
-FLAGS = ["--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-         "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage",
-         # The driver and the browser meet by a pipe: a bare machine may not even know `localhost`.
-         "--remote-debugging-pipe"]
+from browser import Browser, require_chromium
 
 
 class Pages(http.server.SimpleHTTPRequestHandler):
@@ -33,54 +24,6 @@ def serve_pages():
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(Pages, directory=folder))
     threading.Thread(target=server.serve_forever, daemon=True).start()
     return f"http://127.0.0.1:{server.server_port}"
-
-
-class Browser:
-    def __init__(self, chromium, driver):
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            self.port = free.getsockname()[1]
-        self.profile = tempfile.mkdtemp(prefix="homeport-browser-", dir=os.environ.get("HOMEPORT_TMP"))
-        self.log = open(os.path.join(self.profile, "driver.log"), "wb")
-        self.driver = subprocess.Popen([driver, f"--port={self.port}"], stdout=self.log, stderr=self.log)
-        self.session = None
-        try:
-            c.wait_for("the driver listens", self.is_ready)
-            options = {"binary": chromium, "args": FLAGS + [f"--user-data-dir={self.profile}/data"]}
-            self.session = self.call("POST", "/session", {
-                "capabilities": {"alwaysMatch": {"goog:chromeOptions": options}}})["sessionId"]
-        except BaseException:
-            self.close()
-            raise
-
-    def is_ready(self):
-        try:
-            return self.call("GET", "/status")["ready"]
-        except OSError:
-            return False
-
-    def call(self, method, path, body=None):
-        data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(f"http://127.0.0.1:{self.port}{path}", data, {"Content-Type": "application/json"},
-                                         method=method)
-        try:
-            with urllib.request.urlopen(request, timeout=120) as answer:
-                return json.loads(answer.read())["value"]
-        except urllib.error.HTTPError as failed:
-            raise AssertionError(f"{method} {path}: {failed.read()[:2000]}") from failed
-
-    def open(self, url):
-        self.call("POST", f"/session/{self.session}/url", {"url": url})
-
-    def run(self, script):
-        return self.call("POST", f"/session/{self.session}/execute/sync", {"script": script, "args": []})
-
-    def close(self):
-        if self.session:
-            self.call("DELETE", f"/session/{self.session}")
-        self.driver.terminate()
-        self.driver.wait(timeout=30)
-        self.log.close()
-        shutil.rmtree(self.profile, ignore_errors=True)
 
 
 def live_in_a_page(cluster, urls, browser, pages):
@@ -132,16 +75,10 @@ def live_in_a_page(cluster, urls, browser, pages):
 
 
 def main():
-    chromium, driver = shutil.which("chromium"), shutil.which("chromedriver")
-    if not chromium or not driver:
-        c.skip("no chromium and chromedriver here (Debian: chromium, chromium-driver)")
+    require_chromium()
     pages = serve_pages()
-    with api_cluster.start(api_origins=pages) as (cluster, urls):
-        browser = Browser(chromium, driver)
-        try:
-            live_in_a_page(cluster, urls, browser, pages)
-        finally:
-            browser.close()
+    with api_cluster.start(api_origins=pages) as (cluster, urls), Browser() as browser:
+        live_in_a_page(cluster, urls, browser, pages)
 
 
 main()
