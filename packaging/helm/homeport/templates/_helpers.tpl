@@ -1,4 +1,4 @@
-{{/* The names are short and fixed, because they are part of the addresses in the topology file. */}}
+{{/* The names are short and fixed, because the addresses in the topology file contain them. */}}
 {{- define "homeport.region" -}}
 {{ .Values.region | default .Release.Name }}
 {{- end }}
