@@ -22,8 +22,9 @@ void AddGlobals(CommandLine& line) {
   app.set_version_flag("--version", fmt::format("homeport {}", core::kVersion));
   app.add_option("--data", globals.data, "Use the cluster in DIR, configured by DIR/cluster.toml")
       ->type_name("DIR");
-  app.add_option("--config", globals.config,
-                 "Use this configuration file (default: $HOMEPORT_CONFIG)")
+  app.add_option(
+         "--config", globals.config,
+         "Use this configuration file (default: $HOMEPORT_CONFIG, or\n/etc/homeport/cluster.toml)")
       ->type_name("FILE");
   app.add_option("--via", globals.via, "Connect to this region first")->type_name("REGION");
   const std::map<std::string, int> formats = {{"table", static_cast<int>(Format::kTable)},

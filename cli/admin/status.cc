@@ -58,6 +58,7 @@ Json ToJson(const ClusterConfig& config, const core::RegionConfig& region,
             const RegionProbe& probe) {
   Json json = {{"region", region.name},
                {"incarnation", region.incarnation.value()},
+               {"directory", region.DirectoryName()},
                {"up", probe.report.has_value()},
                {"ready", probe.report.has_value() && probe.report->ready},
                {"accepts_writes", probe.report.has_value() && probe.report->writes_refused.empty()},

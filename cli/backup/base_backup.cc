@@ -158,7 +158,8 @@ class BaseBackup {
     while (!HasCaughtUp(region) && core::SteadyNow() < end && !stop_) {
       std::this_thread::sleep_for(kCatchUpCheckEvery);
     }
-    const uint64_t id = XXH3_64bits(repository_.dir().data(), repository_.dir().size()) | 1;
+    const std::string owner = WhoAsks() + repository_.dir();
+    const uint64_t id = XXH3_64bits(owner.data(), owner.size()) | 1;
     ASSIGN_OR_RETURN(source_, CheckpointSource::Connect(config_, node, id, stop_));
     manifest_.source = node.Name();
     manifest_.incarnation = region.incarnation;
@@ -187,6 +188,10 @@ class BaseBackup {
       if (config_.FindRegion(stream.incarnation()) != nullptr) continue;
       return Status::Refused(fmt::format(
           "the cluster has a region that {} lacks; run `homeport config pull`", config_.file));
+    }
+    if (config_.AllIncarnations().size() + config_.regions.size() > core::kRegionsMax) {
+      Say(fmt::format("warning: this backup can be restored to at most {} regions",
+                      core::kRegionsMax - config_.AllIncarnations().size()));
     }
     ClusterConfig saved = config_;
     saved.secret = std::string(core::kSecretDigits, '0');

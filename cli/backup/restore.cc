@@ -144,6 +144,16 @@ Result<ClusterConfig> LayOutRestored(const ClusterConfig& original, const Manife
     ASSIGN_OR_RETURN(config, LayOutCluster(config, topology, first));
     config.messaging.handles = original.messaging.handles;
   }
+  config.coordination.fence = original.coordination.fence;
+  config.coordination.lease_seconds = original.coordination.lease_seconds;
+  config.coordination.failover_seconds = original.coordination.failover_seconds;
+  config.coordination.failover_max_missing = original.coordination.failover_max_missing;
+  if (config.AllIncarnations().size() > core::kRegionsMax) {
+    return Status::Refused(fmt::format(
+        "the backup has {} incarnations and a cluster can have {}, so {} new regions do not fit; "
+        "restore it to fewer with --topology",
+        config.removed.size(), core::kRegionsMax, config.regions.size()));
+  }
   if (original.security.auth.is_on() && !config.security.auth.is_on()) {
     config.security.auth = OwnTokensOf(config);
     config.security.auth.user_rate = original.security.auth.user_rate;

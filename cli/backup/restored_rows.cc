@@ -2,16 +2,19 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
 #include "cli/backup/stream_archive.h"
 #include "cli/common/journal.h"
 #include "coordination/registry/takeover_registry.h"
+#include "core/config/membership.h"
 #include "core/io/clock.h"
 #include "core/io/files.h"
 #include "core/messaging/entries/entry.h"
 #include "core/messaging/failover/region_snapshot.h"
+#include "core/messaging/model/rows.h"
 #include "core/os/rocks_store.h"
 
 namespace homeport::cli {
@@ -35,10 +38,27 @@ Status DropRowsOfSource(uint16_t shards, core::Store* store) {
   return store->Write(batch);
 }
 
-// A stream ends at its first entry after `until_ms`. It also ends where it announces a failover that
-// the backup does not know, because the archive may have entries beyond that failover's cuts.
+// Returns whether the entry gives an account, or sends an intent, to a region that was added after
+// the backup. Nothing of that region is archived, and it would get no successor.
+bool NamesNewRegion(const ClusterConfig& original, const ArchivedEntry& entry,
+                    const core::WriteBatch& batch) {
+  for (const core::WriteBatch::Op op : batch) {
+    if (core::TableOf(op.key) != core::Table::kAccount || !op.value) continue;
+    const auto row = core::DecodeRow(*op.value);
+    const auto account = row && !row->deleted ? core::DecodeAccount(row->value) : std::nullopt;
+    if (account && original.FindRegion(account->home) == nullptr) return true;
+  }
+  return std::ranges::any_of(core::IntentsOfEntry(entry.stream, entry.seq, entry.payload),
+                             [&](const core::EntryIntent& one) {
+                               return one.region != core::Incarnation() &&
+                                      original.FindRegion(one.region) == nullptr;
+                             });
+}
+
+// A stream ends at its first entry after `until_ms`. It also ends where it depends on a region or a
+// failover that the backup does not know; the archive may go beyond that failover's cuts.
 Status ApplyArchive(const std::string& archive, const Manifest& backup, int64_t until_ms,
-                    core::ApplyContext context, core::Store* store) {
+                    const ClusterConfig& original, core::ApplyContext context, core::Store* store) {
   const core::Takeovers failovers = core::LoadTakeovers(*store);
   context.takeovers = &failovers;
   std::set<core::StreamId> ended;
@@ -50,7 +70,15 @@ Status ApplyArchive(const std::string& archive, const Manifest& backup, int64_t 
     RETURN_IF_ERROR(core::ApplyEntry(*store, context, entry.stream, entry.seq, entry.payload,
                                      &batch, &summary));
     const bool is_new_failover = summary.takeover && summary.takeover->number > failovers.count();
-    if (summary.written_at.count() <= until_ms && !is_new_failover) return store->Write(batch);
+    if (summary.written_at.count() > until_ms) {
+      ended.insert(entry.stream);
+      return {};
+    }
+    if (!is_new_failover && !NamesNewRegion(original, entry, batch)) return store->Write(batch);
+    Say(fmt::format(
+        "warning: the regions changed at {}, and no backup was completed after that, so "
+        "a stream is restored only up to then",
+        FormatTime(summary.written_at.count())));
     ended.insert(entry.stream);
     return {};
   });
@@ -61,6 +89,7 @@ Result<core::Takeovers> FailOverAll(const ClusterConfig& original, const Cluster
   core::Takeovers failovers = core::LoadTakeovers(*store);
   for (const core::RegionConfig* old : original.AllIncarnations()) {
     if (failovers.IsDead(old->incarnation)) continue;
+    if (original.IsRemoved(old->incarnation) && core::WasAbandoned(*old)) continue;
     const core::RegionConfig* same_name = restored.FindRegion(old->name);
     const core::RegionConfig& successor = same_name != nullptr ? *same_name : restored.regions[0];
     core::Takeover failover{failovers.count() + 1, {old->incarnation}, successor.incarnation, {}};
@@ -93,7 +122,7 @@ Result<router::Seed> PrepareRestoredRows(const BackupRepository& repository, con
   RETURN_IF_ERROR(core::FinishSnapshot(original.shards, backup.incarnation, any, store.get()));
   // That has marked the streams as missing from the relay log, but nobody can ask for them.
   RETURN_IF_ERROR(DropRowsOfSource(original.shards, store.get()));
-  RETURN_IF_ERROR(ApplyArchive(repository.StreamsOf(backup.id), backup, until_ms,
+  RETURN_IF_ERROR(ApplyArchive(repository.StreamsOf(backup.id), backup, until_ms, original,
                                {any, original.shards}, store.get()));
   coordination::TakeoverRecord record;
   ASSIGN_OR_RETURN(record.state.committed, FailOverAll(original, restored, store.get()));

@@ -20,8 +20,9 @@ constexpr size_t kSegmentHeadFields = 4;  // Version, number, end time, size bef
 constexpr size_t kEntryHeadFields = 4;    // Incarnation, shard, position, size.
 constexpr size_t kSegmentFullBytes = 32 << 20;
 constexpr uint64_t kSegmentReadBytesMax = 1 << 30;
-// An entry can reach the archive this long after it was written, and still count for that time.
+// A clock that is behind dates an entry earlier than the archiver's clock does.
 constexpr int64_t kArchiveLagMs = 600'000;
+constexpr std::chrono::seconds kReportSilenceAfter{10};
 constexpr std::chrono::milliseconds kIdlePause{20};
 constexpr std::chrono::seconds kFinalReadTime{1};
 // An empty segment shows that an idle cluster's archive is complete.
@@ -108,7 +109,8 @@ Result<std::unique_ptr<StreamArchiver>> StreamArchiver::Start(
       if (applied != base.positions.end()) options.reader.from = applied->second + 1;
       options.replicas = router::ReplicasOf(region);
       ASSIGN_OR_RETURN(auto reader, quorum_queue::QueueReader::Open(archiver->context_, options));
-      archiver->streams_.push_back({options.reader.stream, std::move(reader)});
+      archiver->streams_.push_back(
+          {options.reader.stream, std::move(reader), region.name, core::SteadyNow()});
     }
   }
   archiver->thread_ = std::thread([raw = archiver.get()] {
@@ -155,7 +157,7 @@ Status StreamArchiver::Run() {
 }
 
 Status StreamArchiver::Poll() {
-  for (const Stream& stream : streams_) {
+  for (Stream& stream : streams_) {
     const quorum_queue::QueueAnswer read = stream.reader->Next(core::Duration(0));
     const auto* entries = std::get_if<quorum_queue::Entries>(&read);
     if (entries == nullptr) {
@@ -171,13 +173,26 @@ Status StreamArchiver::Poll() {
       }
       unwritten_ += entry.payload.view();
     }
+    NoteProgress(&stream);
     if (unwritten_.size() >= 4 * kSegmentFullBytes) RETURN_IF_ERROR(WriteSegment());
   }
   return {};
 }
 
+void StreamArchiver::NoteProgress(Stream* stream) {
+  const quorum_queue::ReaderStatus status = stream->reader->Status();
+  if (status.heard && status.next > status.committed) stream->complete_at = *status.heard;
+  const bool is_silent = core::SteadyNow() - stream->complete_at > kReportSilenceAfter;
+  if (std::exchange(stream->is_reported_silent, is_silent) || !is_silent) return;
+  Say(fmt::format("warning: the archive of {}/{} is behind, or its replicas do not respond",
+                  stream->region, stream->id.shard().value()));
+}
+
 Status StreamArchiver::WriteSegment() {
-  const int64_t end_ms = core::WallNow().count();
+  core::Instant complete_at = core::SteadyNow();
+  for (const Stream& stream : streams_) complete_at = std::min(complete_at, stream.complete_at);
+  const int64_t end_ms =
+      (core::WallNow() - std::chrono::ceil<core::WallMs>(core::SteadyNow() - complete_at)).count();
   std::string content;
   for (const uint64_t field :
        {kSegmentVersion, ++segments_, static_cast<uint64_t>(end_ms), uint64_t{unwritten_.size()}}) {

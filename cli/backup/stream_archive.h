@@ -23,7 +23,8 @@ struct ArchivedEntry {
   std::string_view payload;
 };
 
-// Returns the time up to which the archive in `dir` reaches, or 0 if it has no segment.
+// Returns the time up to which the archive in `dir` has all entries of all streams, or 0 if it has
+// no segment. While a region is unreachable, that time stands still and the others are archived.
 int64_t ArchiveEndOf(const std::string& dir);
 // Calls `visit` for every entry, in order within each stream. Returns kCorrupt at the first segment
 // that is damaged, missing, or does not continue the streams of `base`. It stops ten minutes
@@ -52,11 +53,15 @@ class StreamArchiver {
   struct Stream {
     core::StreamId id;
     std::unique_ptr<quorum_queue::QueueReader> reader;
+    std::string region;
+    core::Instant complete_at;  // When a replica last confirmed that the reader has all entries.
+    bool is_reported_silent = false;
   };
   StreamArchiver(std::string dir, std::chrono::milliseconds every)
       : dir_(std::move(dir)), every_(every) {}
   Status Run();
   Status Poll();
+  void NoteProgress(Stream* stream);
   Status WriteSegment();
 
   const std::string dir_;

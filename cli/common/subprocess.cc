@@ -13,6 +13,7 @@
 #include <thread>
 #include <utility>
 
+#include "cli/common/verbs.h"
 #include "core/io/clock.h"
 
 namespace homeport::cli {
@@ -140,6 +141,14 @@ Status ReplaceProcess(const ProgramCall& call) {
 
 ProgramCall HookCall(const std::string& command, std::map<std::string, std::string> environment) {
   return {{"/bin/sh", "-c", command}, std::move(environment)};
+}
+
+Status ErrorOfCommand(int exit_code, const std::string& messages) {
+  const std::string text = messages.substr(0, messages.find_last_not_of('\n') + 1);
+  for (uint16_t number = 1; const auto code = core::CodeFromNumber(number); ++number) {
+    if (core::ExitCode(*code) == exit_code) return {*code, text};
+  }
+  return exit_code == kExitUsage ? Status::BadRequest(text) : Status::Unavailable(text);
 }
 
 ProgramCall OwnCall(const Globals& globals, const std::vector<std::string>& arguments) {

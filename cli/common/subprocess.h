@@ -42,5 +42,7 @@ Status ReplaceProcess(const ProgramCall& call);
 ProgramCall HookCall(const std::string& command, std::map<std::string, std::string> environment);
 // Returns a call of this program that uses the same cluster and credentials as `globals`.
 ProgramCall OwnCall(const Globals& globals, const std::vector<std::string>& arguments);
+// Returns the error of a command that ended with `exit_code` and wrote `messages` to stderr.
+Status ErrorOfCommand(int exit_code, const std::string& messages);
 
 }  // namespace homeport::cli

@@ -24,8 +24,7 @@ std::string DigestOf(const std::string& text) {
   return fmt::format("{:016x}", XXH3_64bits(text.data(), text.size()));
 }
 
-// Paths and listen addresses may differ between machines, so they are left out. So are nodes and
-// replica groups, which change while the processes run.
+// Paths and listen addresses may differ between machines, so they are left out.
 std::map<std::string, std::string> DigestsOf(const ClusterConfig& config) {
   ClusterConfig settings = config;
   settings.secret = settings.data = "";
@@ -44,8 +43,13 @@ std::map<std::string, std::string> DigestsOf(const ClusterConfig& config) {
 
   std::set<std::string> regions;
   for (const core::RegionConfig* region : config.AllIncarnations()) {
-    regions.insert(
-        fmt::format("{} {} {}", region->name, region->incarnation.value(), region->gateway));
+    regions.insert(fmt::format("{} {} {} {} {} {} {}", region->name, region->incarnation.value(),
+                               region->gateway, region->api, region->api_url,
+                               static_cast<int>(region->placement),
+                               fmt::join(region->store.endpoints, " ")));
+  }
+  for (const core::ProcessInfo& one : core::ProcessesOf(config)) {
+    regions.insert(fmt::format("{} {} {} {}", one.Name(), one.endpoint, one.http, one.api));
   }
   // A MAC under the secret, which tells nothing about it.
   const auto key = core::SnapshotKey::FromSecret(fmt::format(

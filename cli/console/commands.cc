@@ -5,14 +5,6 @@
 
 namespace homeport::cli {
 
-Status ErrorOfCommand(int exit_code, const std::string& messages) {
-  const std::string text = messages.substr(0, messages.find_last_not_of('\n') + 1);
-  for (uint16_t number = 1; const auto code = core::CodeFromNumber(number); ++number) {
-    if (core::ExitCode(*code) == exit_code) return {*code, text};
-  }
-  return exit_code == kExitUsage ? Status::BadRequest(text) : Status::Unavailable(text);
-}
-
 Result<Json> RunJsonCommand(const Globals& globals, const std::vector<std::string>& arguments,
                             std::chrono::seconds timeout) {
   for (const std::string& argument : arguments) {

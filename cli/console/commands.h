@@ -14,7 +14,4 @@ namespace homeport::cli {
 Result<Json> RunJsonCommand(const Globals& globals, const std::vector<std::string>& arguments,
                             std::chrono::seconds timeout = std::chrono::seconds(60));
 
-// Returns the error of a command that ended with `exit_code` and wrote `messages` to stderr.
-Status ErrorOfCommand(int exit_code, const std::string& messages);
-
 }  // namespace homeport::cli

@@ -4,6 +4,7 @@
 // successor. When its tail is reconciled, only its name and number stay in the configuration.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <utility>
 
 #include "cli/common/journal.h"
 #include "cli/common/subprocess.h"
@@ -19,7 +20,10 @@
 namespace homeport::cli {
 namespace {
 
+using coordination::IncarnationState;
+
 constexpr const char* kRemoveVerb = "region remove";
+constexpr std::chrono::seconds kRetireTimeout{10};
 
 struct RemoveOptions {
   std::string region;
@@ -46,15 +50,53 @@ Result<std::vector<std::string>> DestinationsOf(const ClusterConfig& config,
   return to;
 }
 
-Status Retire(Globals globals, const RemoveOptions& options, const std::vector<std::string>& to) {
-  globals.format = Format::kTable;
+// The commands' own advice, such as how to undo a drain, does not apply here.
+Status RunQuietly(const Globals& globals, const std::vector<std::string>& arguments) {
+  ProgramCall call = OwnCall(globals, arguments);
+  call.captures = true;
+  ASSIGN_OR_RETURN(const ProgramOutcome outcome, RunProgram(call));
+  return outcome.exit_code == 0 ? Status() : ErrorOfCommand(outcome.exit_code, outcome.err);
+}
+
+Status Retire(const Globals& globals, const RemoveOptions& options,
+              const std::vector<std::string>& to) {
+  Say(fmt::format("moving the users of {} to {}; `homeport history` shows the progress",
+                  options.region, fmt::join(to, ", ")));
   RETURN_IF_ERROR(
-      RunToSuccess("draining " + options.region,
-                   OwnCall(globals, {"region", "drain", fmt::format("--to={}", fmt::join(to, ",")),
-                                     "--rate=" + options.rate, "--", options.region})));
-  return RunToSuccess("failing over " + options.region,
-                      OwnCall(globals, {"region", "failover", "apply", "--to=" + to.front(),
-                                        "--confirm=" + options.region, "--", options.region}));
+      RunQuietly(globals, {"region", "drain", fmt::format("--to={}", fmt::join(to, ",")),
+                           "--rate=" + options.rate, "--", options.region}));
+  Say(fmt::format("making {} its successor", to.front()));
+  return RunQuietly(globals, {"region", "failover", "apply", "--to=" + to.front(),
+                              "--confirm=" + options.region, "--", options.region});
+}
+
+// An incarnation whose bootstrap has not ended has no users and no entries, so it needs no
+// successor. It is retired in the store first, so that it cannot begin to serve after all.
+Status Abandon(FailoverCluster& cluster, core::Incarnation incarnation) {
+  ASSIGN_OR_RETURN(
+      const auto found,
+      cluster.store().AskFor<coordination::Rows>(
+          coordination::Get{coordination::IncarnationKey(incarnation)}, kRetireTimeout));
+  for (const coordination::Row& row : found.rows) {
+    ASSIGN_OR_RETURN(auto record, coordination::DecodeIncarnation(row.value));
+    if (record.state == IncarnationState::kRetired) return {};
+    if (std::exchange(record.state, IncarnationState::kRetired) != IncarnationState::kJoining)
+      break;
+    const coordination::CompareAndSet retire{
+        coordination::NewToken(),
+        {{row.key, row.revision,
+          coordination::Write{coordination::EncodeIncarnation(record), {}}}}};
+    ASSIGN_OR_RETURN(const auto written,
+                     cluster.store().AskFor<coordination::Compared>(retire, kRetireTimeout));
+    if (written.done) return {};
+  }
+  return Status::Unavailable("the region has just begun to serve; run the command again");
+}
+
+bool HasNeverServed(const coordination::TakeoverView& view, const core::RegionConfig& region) {
+  const auto known = view.incarnations.find(region.incarnation);
+  return known != view.incarnations.end() && (known->second.state == IncarnationState::kJoining ||
+                                              known->second.state == IncarnationState::kRetired);
 }
 
 Status CheckTail(FailoverCluster& cluster, const core::RegionConfig& region,
@@ -79,7 +121,7 @@ Status TellCluster(const ClusterConfig& before, const ClusterConfig& after,
     return {};
   }
   const std::set<std::string> hosts = HostNamesOf(before, &region);
-  RETURN_IF_ERROR(WriteBundles(after, hosts));
+  RETURN_IF_ERROR(WriteBundles(after));
   for (const HostProcess& process : HostProcessesOf(after)) {
     if (process.region != nullptr || !hosts.contains(process.host)) continue;
     Say(fmt::format("keep {}: it still runs {}, of the coordination store", process.host,
@@ -101,7 +143,8 @@ Status RemoveFromCluster(const Globals& globals, const RemoveOptions& options) {
   RETURN_IF_ERROR(CheckFinalized(config, "removing a region"));
   const core::RegionConfig& region = *config.FindRegion(options.region);
   ASSIGN_OR_RETURN(const coordination::TakeoverView view, cluster->View());
-  const bool is_live = !view.record.state.committed.IsDead(region.incarnation);
+  const bool is_abandoned = HasNeverServed(view, region);
+  const bool is_live = !is_abandoned && !view.record.state.committed.IsDead(region.incarnation);
   ASSIGN_OR_RETURN(const auto to, DestinationsOf(config, view.record.state.committed, options));
   if (options.confirm != options.region) {
     return Status::BadRequest(
@@ -112,11 +155,13 @@ Status RemoveFromCluster(const Globals& globals, const RemoveOptions& options) {
   if (is_live) RETURN_IF_ERROR(Retire(globals, options, to));
   // The first connection may have been to the region that has just stopped serving.
   ASSIGN_OR_RETURN(const auto rest, FailoverCluster::Connect(globals, to.front()));
-  RETURN_IF_ERROR(CheckTail(*rest, region, options));
+  RETURN_IF_ERROR(is_abandoned ? Abandon(*rest, region.incarnation)
+                               : CheckTail(*rest, region, options));
   Journal journal(&rest->client(), "remove", region.name, region.incarnation);
   journal.Begin();
   ClusterConfig after = config;
   core::RemoveRegion(region.incarnation, &after);
+  if (is_abandoned) after.removed.back().bootstrap_from = to.front();
   const Status told = TellCluster(config, after, region, options.hook);
   journal.End(told.ok() ? core::JournalState::kDone : core::JournalState::kFailed,
               {{"tail_abandoned", options.abandon_tail}});

@@ -104,7 +104,7 @@ Status ApplyPlan(const Globals& globals, const ClusterOptions& options,
   if (const Result<bool> pulled = PullMembership(&config); pulled.ok() && *pulled) {
     RETURN_IF_ERROR(WriteBundles(config));
   }
-  const std::set<std::string> all = HostNamesOf(config);
+  const std::set<std::string> all = HostsWithBundles(config);
   *hosts = options.hosts.empty() ? all : std::set(options.hosts.begin(), options.hosts.end());
   for (const std::string& host : *hosts) {
     if (all.contains(host)) continue;

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "cli/common/http_get.h"
 #include "cli/hosts/etcd_member.h"
 #include "cli/local/staged_directory.h"
 #include "coordination/backends/coordination_server.h"
@@ -29,6 +30,7 @@ using core::RegionConfig;
 using core::Role;
 
 constexpr std::chrono::seconds kRecordTimeout{1};
+constexpr std::chrono::seconds kServingRecordTimeout{15};
 
 // A second disk with this id would be a rolled-back replica, which its region refuses to admit.
 core::DiskId FirstDiskOf(const ClusterConfig& config, const RegionConfig& region, uint8_t replica) {
@@ -62,15 +64,25 @@ bool HasRegionDirectory(const HostProcess& process) {
          (process.info.number == 0 || process.info.number == process.region->nodes.front().number);
 }
 
-// Returns whether the regional store lists a copy of the rows for this node.
-bool HadCopy(const ClusterConfig& config, const HostProcess& node) {
-  const auto tls = core::OpenProcessTls(config, node.info);
-  if (!tls.ok() || node.info.number == 0) return false;
-  core::SetProcessSecurity({*tls});
+// Returns whether the regional store lists a copy of the rows for this node. Before the region's
+// first start there is no store to ask, but if another node serves, it must respond.
+Result<bool> HadCopy(const ClusterConfig& config, const HostProcess& node) {
+  if (node.info.number == 0) return false;
+  ASSIGN_OR_RETURN(const auto tls, core::OpenProcessTls(config, node.info));
+  core::SetProcessSecurity({tls});
+  const bool is_serving = std::ranges::any_of(node.region->nodes, [&](const core::NodeConfig& one) {
+    const auto ready = HttpGet(one.http, "/readyz", kRecordTimeout);
+    return ready.ok() && ready->code == 200;
+  });
   core::Context context;
-  const auto store = router::RecordStore::Open(context, config, *node.region, kRecordTimeout);
-  if (!store.ok()) return false;
-  const auto record = (*store)->Read();
+  ASSIGN_OR_RETURN(const auto store,
+                   router::RecordStore::Open(context, config, *node.region,
+                                             is_serving ? kServingRecordTimeout : kRecordTimeout));
+  const auto record = store->Read();
+  if (!record.ok() && is_serving) {
+    return Status::Unavailable(fmt::format("cannot find out whether {} has run before: {}",
+                                           node.name, record.status().message()));
+  }
   if (!record.ok() || !record->has_value()) return false;
   const replicator::NodeEntry* entry = (*record)->Find(replicator::NodeNumber(node.info.number));
   return entry != nullptr && entry->is_listed();
@@ -97,7 +109,7 @@ class RegionFormatter {
         return !IsFormatted(one) && (!Is(one, Role::kReplica) || IsInUse(one));
       });
       if (lost == processes_.end()) continue;
-      const bool has_run = HadCopy(config_, node);
+      ASSIGN_OR_RETURN(const bool has_run, HadCopy(config_, node));
       if (has_run && !options_.replace) return RefuseLost(*lost);
       // A region that rejoins on wiped disks is new, although the host is being replaced.
       replace_ = replace_ || has_run || (options_.replace && region_.bootstrap_from.empty());

@@ -78,15 +78,19 @@ Result<bool> MergePublishedMembership(ClusterConfig* config) {
 }
 
 Result<bool> PullMembership(ClusterConfig* config) {
-  ASSIGN_OR_RETURN(const bool has_changed, MergePublishedMembership(config));
-  if (!has_changed) return false;
+  RETURN_IF_ERROR(MergePublishedMembership(config).status());
+  // On a host, `config` also has what its nodes have learned, and the file does not.
+  ASSIGN_OR_RETURN(const std::string text, core::ReadTextFile(config->file, core::kConfigBytesMax));
+  ASSIGN_OR_RETURN(const ClusterConfig written, core::ParseClusterConfig(text, config->file));
+  if (core::FormatMembership(written) == core::FormatMembership(*config)) return false;
   RETURN_IF_ERROR(WriteRegions(*config));
   Say(fmt::format("{} now has the regions that the cluster has published", config->file));
   return true;
 }
 
 Status PublishMembership(ClusterConfig config) {
-  RETURN_IF_ERROR(FinalizeFormat(config));
+  RETURN_IF_ERROR(CheckFinalized(config, "changing the regions without a restart"));
+  RETURN_IF_ERROR(FinalizeFormat(config));  // Other operators lack the file that says so.
   return StoreRow(config, core::kMembershipKey)
       .Change([&](const std::string& published) -> Result<std::string> {
         if (!published.empty()) {

@@ -72,12 +72,18 @@ Status CopyAuthFiles(const ClusterConfig& config, const std::string& from) {
 
 }  // namespace
 
-bool IsPlan(const ClusterConfig& config) {
+std::set<std::string> HostsWithBundles(const ClusterConfig& config) {
+  std::set<std::string> hosts;
   std::error_code missing;
   for (const auto& file : std::filesystem::directory_iterator(BundleDirectoryOf(config), missing)) {
-    if (file.path().extension() == ".bundle") return true;
+    const std::string host = file.path().stem();
+    if (file.path().extension() == ".bundle" && IsHostName(host)) hosts.insert(host);
   }
-  return false;
+  return hosts;
+}
+
+bool IsPlan(const ClusterConfig& config) {
+  return !HostsWithBundles(config).empty();
 }
 
 std::string BundleFileOf(const ClusterConfig& config, const std::string& host) {
@@ -107,7 +113,7 @@ Status CreatePlan(const ClusterConfig& config, const std::string& auth_files_fro
   return filled;
 }
 
-Status WriteBundles(const ClusterConfig& config, const std::set<std::string>& leaving) {
+Status WriteBundles(const ClusterConfig& config) {
   const CertStore certificates(config);
   const bool has_outside_ca = core::Exists(certificates.directory() + '/' + core::kCaFile) &&
                               !certificates.HasAuthorityKey();
@@ -117,7 +123,7 @@ Status WriteBundles(const ClusterConfig& config, const std::set<std::string>& le
   RETURN_IF_ERROR(CreateEtcdCertificates(config));
   RETURN_IF_ERROR(core::MakeDirectories(BundleDirectoryOf(config)));
   std::set<std::string> hosts = HostNamesOf(config);
-  hosts.insert(leaving.begin(), leaving.end());
+  hosts.merge(HostsWithBundles(config));
   for (const std::string& host : hosts) {
     if (!IsHostName(host)) {
       return Status::BadRequest(fmt::format(
@@ -147,7 +153,15 @@ Status DeliverBundles(const ClusterConfig& config, const std::set<std::string>& 
     call.timeout = kDeliveryTimeout;
     const Status ran = RunToSuccess("the hook for " + host, call);
     if (!ran.ok()) Say(ran.message());
-    if (first.ok()) first = ran;
+    std::error_code ignored;
+    if (!HostProcessesOf(config, host).empty()) {
+      if (first.ok()) first = ran;
+    } else if (ran.ok()) {
+      std::filesystem::remove(file, ignored);
+    } else {
+      Say(fmt::format("{} is no longer in the cluster; if it is gone for good, delete {}", host,
+                      file));
+    }
   }
   return first;
 }

@@ -87,7 +87,9 @@ bool Mover::Move(std::vector<core::MoveHome> moves) {
     migrator.Run([&] {
       const MigratorCounts& counts = migrator.counts();
       progress.Show(migrator.done(), fmt::format("{} failed", counts.failed + counts.unarrived));
-      journal_.Tell(CountsOf(Sum(counts_, counts)));
+      JournalCounts so_far = CountsOf(Sum(counts_, counts));
+      so_far.push_back({"left", total - migrator.done()});
+      journal_.Tell(so_far);
       return GoesOn();
     });
   }

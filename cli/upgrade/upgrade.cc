@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 #include <thread>
 
 #include "cli/common/journal.h"
@@ -27,6 +28,7 @@ struct UpgradeOptions {
   UpgradeGoal goal = {std::string(core::kVersion)};
   std::string hook;
   std::string region;
+  std::string ignore;
   int wait_s = 300;
 };
 
@@ -97,12 +99,24 @@ Status ShowUpgradePlan(const Globals& globals, const UpgradeOptions& options) {
 class RollingUpgrade {
  public:
   RollingUpgrade(const Globals& globals, const ClusterConfig& config, const UpgradeOptions& options,
-                 const ClusterHealth& before)
-      : globals_(globals), config_(config), options_(options), before_(before) {}
+                 const UpgradePlan& plan)
+      : globals_(globals), config_(config), options_(options) {
+    for (const UpgradeStep& step : plan.steps) {
+      if (step.region == nullptr || step.is_all_up()) continue;
+      for (const auto& [key, detail] : plan.health.problems) {
+        if (key.first == step.region->name) expected_.insert(key);
+      }
+    }
+  }
 
   const std::vector<std::string>& restarted() const { return restarted_; }
 
   Status Take(const UpgradeStep& step) {
+    // The harm that stopped an earlier run also stops this one, unless this step may repair it.
+    if (step.is_all_up()) {
+      RETURN_IF_ERROR(Await(fmt::format("{} was not restarted, because of a problem", step.Name()),
+                            [&] { return NewProblem(); }));
+    }
     RETURN_IF_ERROR(
         Await(fmt::format("{} was not restarted, because that is not safe", step.Name()),
               [&] { return WhyNotNow(globals_, config_, step); }));
@@ -143,9 +157,13 @@ class RollingUpgrade {
     return {};
   }
 
-  std::string NewProblem() const {
-    for (const auto& [key, detail] : AskHealth(globals_, config_).problems) {
-      if (!before_.problems.contains(key)) return detail;
+  std::string NewProblem() {
+    const auto problems = AskHealth(globals_, config_).problems;
+    std::erase_if(expected_, [&](const auto& key) { return !problems.contains(key); });
+    for (const auto& [key, detail] : problems) {
+      const bool is_ignored = std::ranges::count(SplitCommas(options_.ignore), key.second) > 0;
+      if (!is_ignored && !expected_.contains(key))
+        return fmt::format("{} ({})", detail, key.second);
     }
     return "";
   }
@@ -164,7 +182,8 @@ class RollingUpgrade {
   const Globals& globals_;
   const ClusterConfig& config_;
   const UpgradeOptions& options_;
-  const ClusterHealth& before_;
+  // The problems, by region and cause, that a later step is expected to solve.
+  std::set<std::pair<std::string, std::string>> expected_;
   std::vector<std::string> restarted_;
 };
 
@@ -174,7 +193,7 @@ Status ApplyUpgrade(const Globals& globals, const UpgradeOptions& options) {
   ASSIGN_OR_RETURN(const UpgradePlan plan, MakeUpgradePlan(globals, cluster.config, options));
   Journal journal(cluster.client.get(), "upgrade", "--to " + options.goal.version);
   journal.Begin();
-  RollingUpgrade upgrade(globals, cluster.config, options, plan.health);
+  RollingUpgrade upgrade(globals, cluster.config, options, plan);
   uint64_t done = 0;
   for (const UpgradeStep& step : plan.steps) {
     Say(fmt::format("step {} of {}: {}", done + 1, plan.steps.size(), step.Name()));
@@ -247,7 +266,7 @@ void AddUpgrade(CommandLine& line) {
   plan->example("homeport upgrade plan --data ./plan");
   flags::App* apply = add("apply", "Take the steps, and stop at the first harm", ApplyUpgrade);
   apply->example(
-      "homeport upgrade apply --hook 'ssh $HOMEPORT_HOST sudo systemctl restart "
+      "homeport upgrade apply --hook 'ssh $HOMEPORT_HOST sudo systemctl restart --no-block "
       "homeport@$HOMEPORT_PROCESS'");
   apply
       ->add_option("--hook", options->hook,
@@ -258,6 +277,8 @@ void AddUpgrade(CommandLine& line) {
   apply->add_option("--wait", options->wait_s, "Seconds to wait for each hook and each check")
       ->capture_default_str()
       ->check(flags::PositiveNumber());
+  apply->add_option("--ignore", options->ignore, "Go on despite problems with these causes")
+      ->type_name("CAUSE,...");
   for (flags::App* verb : {plan, apply}) {
     verb->add_option("--to", options->goal.version, "The version to reach; an older one rolls back")
         ->capture_default_str()

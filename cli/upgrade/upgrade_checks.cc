@@ -33,11 +33,10 @@ std::string WhyQueueCannotSpare(const core::RegionConfig& region, const std::str
 
 std::string WhyNotNow(const Globals& globals, const ClusterConfig& config,
                       const UpgradeStep& step) {
-  const bool is_all_down = std::ranges::none_of(step.processes, &ProcessVersion::is_up);
-  if (step.region == nullptr || step.is_of_failed_region || is_all_down) return "";
+  if (step.region == nullptr || step.is_of_failed_region) return "";
   const Result<Connection> connection = ConnectCluster(globals, kUpgradeCallTimeout);
-  if (!connection.ok()) return connection.status().message();
-  router::Client* client = connection->client.get();
+  const Result<router::Client*> client =
+      connection.ok() ? Result<router::Client*>(connection->client.get()) : connection.status();
   if (!step.region->nodes.empty() && !step.zone.empty()) {
     return FailuresOf(CheckZoneLoss(config, *step.region, step.zone, client));
   }
@@ -75,7 +74,7 @@ ClusterHealth AskHealth(const Globals& globals, const ClusterConfig& config) {
   const Result<core::TakeoverState> stored = router::ReadFailovers(context, config);
   health.has_failover_in_progress = stored.ok() && stored->attempt.has_value();
   for (const ClusterProblem& problem : ProblemsOf(config, probes)) {
-    health.problems[problem.region + ' ' + problem.cause] = problem.detail;
+    health.problems[{problem.region, problem.cause}] = problem.detail;
   }
   return health;
 }

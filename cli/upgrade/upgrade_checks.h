@@ -3,6 +3,7 @@
 
 #include <map>
 #include <string>
+#include <utility>
 
 #include "cli/upgrade/upgrade_steps.h"
 
@@ -20,7 +21,8 @@ struct ClusterHealth {
   core::Takeovers failovers;
   bool has_failover_in_progress = false;
   bool has_unreconciled_entries = false;
-  std::map<std::string, std::string> problems;  // The details, by region and cause.
+  // The details, by region and cause.
+  std::map<std::pair<std::string, std::string>, std::string> problems;
 };
 ClusterHealth AskHealth(const Globals& globals, const ClusterConfig& config);
 

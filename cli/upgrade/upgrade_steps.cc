@@ -45,9 +45,8 @@ std::vector<UpgradeStep> PlanUpgradeSteps(const ClusterConfig& config,
           processes, [](const auto& one) { return one.process.role == core::Role::kReplica; });
       steps.push_back({&region, key.second, std::move(processes), is_failed});
     }
-    std::stable_partition(steps.begin() + first, steps.end(), [](const UpgradeStep& step) {
-      return !std::ranges::all_of(step.processes, &ProcessVersion::is_up);
-    });
+    std::stable_partition(steps.begin() + first, steps.end(),
+                          [](const UpgradeStep& step) { return !step.is_all_up(); });
   }
   for (const ProcessVersion& one : versions) {
     if (one.process.region.empty() && NeedsRestart(one, goal))

@@ -2,6 +2,7 @@
 // interrupted upgrade resumes without any state of its own. It does no I/O.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct UpgradeStep {
   bool is_of_failed_region = false;
 
   std::string Name() const;
+  bool is_all_up() const { return std::ranges::all_of(processes, &ProcessVersion::is_up); }
 };
 
 bool NeedsRestart(const ProcessVersion& process, const UpgradeGoal& goal);

@@ -169,6 +169,7 @@ Result<RegionConfig> ReadRemoved(const toml::table& table, const std::string& fi
   region.name = reader.Text("name", "a region name of [a-z0-9-]{1,16}", IsRegionName);
   region.incarnation = Incarnation(
       static_cast<uint16_t>(reader.Integer("incarnation", 1, 65535, "an integer from 1 to 65535")));
+  region.bootstrap_from = reader.OptionalText("bootstrap_from", "a region name", IsRegionName);
   RETURN_IF_ERROR(reader.Finish());
   RETURN_IF_ERROR(uniqueness->Add("name", region.name, reader.Path("name")));
   RETURN_IF_ERROR(uniqueness->Add("incarnation", fmt::to_string(region.incarnation.value()),

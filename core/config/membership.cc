@@ -87,8 +87,10 @@ Result<bool> MergeMembership(const std::string& membership, const std::string& s
 }
 
 std::string FormatRemoved(const RegionConfig& region) {
-  return fmt::format("\n[[removed]]\nname = {}\nincarnation = {}\n", Quoted(region.name),
-                     region.incarnation.value());
+  std::string table = fmt::format("\n[[removed]]\nname = {}\nincarnation = {}\n",
+                                  Quoted(region.name), region.incarnation.value());
+  if (region.bootstrap_from.empty()) return table;
+  return table + fmt::format("bootstrap_from = {}\n", Quoted(region.bootstrap_from));
 }
 
 void RemoveRegion(Incarnation incarnation, ClusterConfig* config) {

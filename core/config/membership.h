@@ -24,6 +24,11 @@ std::string FormatMembership(const ClusterConfig& config);
 Result<bool> MergeMembership(const std::string& membership, const std::string& source,
                              ClusterConfig* config);
 
+// Returns whether a removed incarnation was still bootstrapping. It then has no streams and no
+// successor, and is listed only so that no merge brings it back.
+inline bool WasAbandoned(const RegionConfig& removed) {
+  return !removed.bootstrap_from.empty();
+}
 // Returns the table [[removed]] of an incarnation.
 std::string FormatRemoved(const RegionConfig& region);
 // Moves a region of `config` to the removed ones, under a name such as "eu-5" that leaves its own

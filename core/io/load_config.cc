@@ -49,6 +49,9 @@ Result<ClusterConfig> LoadClusterConfig(const std::string& file) {
   }
   if (const std::string learned = config.data + '/' + kMembershipFile; Exists(learned)) {
     ASSIGN_OR_RETURN(const std::string membership, ReadTextFile(learned, kConfigBytesMax));
+    // An operator's machine may hold the data of one cluster and the plan of another.
+    const Result<ClusterConfig> saved = ParseClusterConfig(membership, learned);
+    if (saved.ok() && saved->cluster != config.cluster) return config;
     RETURN_IF_ERROR(MergeMembership(membership, learned, &config).status());
   }
   return config;

@@ -11,6 +11,7 @@
 
 #include "core/check.h"
 #include "core/config/advertised.h"
+#include "core/config/membership.h"
 #include "core/format.h"
 #include "core/io/clock.h"
 #include "core/io/files.h"
@@ -116,7 +117,9 @@ replicator::RegionOptions RegionOptionsOf(const core::ClusterConfig& config, Inc
     options.regions.push_back(region.incarnation);
     options.replicas[region.incarnation] = replicator::RegionReplicas(ConfiguredGroups(region));
   }
-  for (const core::RegionConfig& gone : config.removed) options.regions.push_back(gone.incarnation);
+  for (const core::RegionConfig& gone : config.removed) {
+    if (!core::WasAbandoned(gone)) options.regions.push_back(gone.incarnation);
+  }
   options.session_base = core::RandomBits() >> 1;  // sessions count up from here
   options.flush_every = std::chrono::seconds(config.flush_seconds);
   options.linger_max = std::chrono::milliseconds(config.linger_ms);
@@ -281,9 +284,9 @@ void HostLoop::ReceiveRequests(Instant now) {
     VouchIfProven(security_, front_key_, id, frames, clients_.get());
     const std::optional<ClientPeer> peer = ClientPeerOf(id);
     if (frames.size() == 2 && frames[0].view() == kSnapshotFrame) {
-      const bool may_ask =
-          (MayTakeBackups(clients_->caller()) || AdmitsNode("", "copy the row store")) && peer &&
-          IsSealed(front_key_, SealedRole::kOperator, *peer);
+      const bool may_ask = MayTakeBackups(clients_->caller()) ||
+                           (AdmitsNode("", "copy the row store") && peer &&
+                            IsSealed(front_key_, SealedRole::kOperator, *peer));
       const std::string_view request = frames[1].view();
       if (may_ask && MayLend(request) && (!CreatesSnapshot(request) || DrainRows())) {
         lender_.Ask(id, request);

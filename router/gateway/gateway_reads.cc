@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/check.h"
+#include "core/config/membership.h"
 #include "core/messaging/query/queries.h"
 #include "core/messaging/query/records.h"
 #include "router/gateway/dead_regions.h"
@@ -32,6 +33,7 @@ void Gateway::Impl::Answer(const Origin& origin, const HelloRequest&) {
   // Clients find an account's home by the incarnation in its id, so they must know these too. Every
   // response tells them that these are dead, and any live address will do until then.
   for (const core::RegionConfig& gone : options.config.removed) {
+    if (core::WasAbandoned(gone)) continue;
     hello.regions.push_back(
         {gone.name, gone.incarnation, options.config.FindRegion(self)->gateway});
   }

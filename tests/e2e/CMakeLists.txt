@@ -57,7 +57,7 @@ homeport_e2e_test(demo ${CMAKE_BINARY_DIR}/bin/homeport ALONE ARGS demo)
 
 homeport_e2e_test(authority false_success_test.py SLOW SECONDS 30 ARGS authority)
 homeport_e2e_test(backup_faults backup_test.py SLOW SECONDS 60 TIMEOUT 600
-  ARGS under_traffic across_failover secure)
+  ARGS under_traffic across_failover incomplete_archive secure)
 homeport_e2e_test(chat_public chat_test.py SLOW SECONDS 20 ARGS public)
 homeport_e2e_test(coordination coordination_test.py SLOW SECONDS 35)
 homeport_e2e_test(directories_links directories_test.py SLOW SECONDS 25 ARGS links)
@@ -68,7 +68,7 @@ homeport_e2e_test(failover_by_lease failover_by_lease_test.py SLOW ALONE SECONDS
 homeport_e2e_test(failover_on_etcd failover_on_etcd_test.py SLOW ALONE SECONDS 20)
 homeport_e2e_test(full_disk full_disk_test.py SLOW SECONDS 50)
 homeport_e2e_test(groups groups_test.py SLOW SECONDS 100 TIMEOUT 900)
-foreach(story add_and_remove rejoin restore_to_hosts)
+foreach(story add_and_remove abandoned_addition rejoin restore_to_hosts)
   homeport_e2e_test(hosts_${story} hosts_test.py SLOW ALONE SECONDS 50 TIMEOUT 900 ARGS ${story})
 endforeach()
 homeport_e2e_test(import_real_faults import_test.py SLOW SECONDS 130 TIMEOUT 1800
@@ -125,3 +125,6 @@ if(NOT HOMEPORT_SANITIZE)  # Their seconds are real ones.
   endforeach()
   homeport_scenario_test(last_copy_without_copies last_copy --off copies)
 endif()
+
+include(console.cmake)
+include(dashboard.cmake)

@@ -2,8 +2,10 @@
 
 import contextlib
 import datetime
+import fcntl
 import hashlib
 import json
+import os
 import pathlib
 import shutil
 import signal
@@ -228,6 +230,28 @@ def across_failover():
                 c.check(second.json("verify")["equal"], "the regions are equal")
 
 
+def incomplete_archive():
+    """The archive claims no time for which it lacks a region, and no move to an unknown one."""
+    with small() as original:
+        add_users(original)
+        directory = backups_of(original)
+        with archiving(original):
+            # Holding the directory's lock keeps the next backup from being taken.
+            lock = os.open(directory, os.O_RDONLY)
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            original.run("region", "add", "eu")
+            original.run("user", "migrate", "alice", "--to", "eu")
+            original.run("region", "kill", "hk")
+            killed_at = datetime.datetime.now(datetime.timezone.utc)
+        os.close(lock)
+        [backup] = original.json("backup", "list", "--from", directory)["backups"]
+        c.check(datetime.datetime.fromisoformat(backup["archived_until"]) <= killed_at, backup)
+        original.down()
+        with restored(directory) as copy:
+            c.check(copy.json("user", "show", "alice")["home"] == "sh", "alice has a live home")
+            send(copy, "hello")
+
+
 def secure():
     with SecureCluster() as original:
         add_users(original)
@@ -250,5 +274,5 @@ def secure():
 
 
 if __name__ == "__main__":
-    run_stories(sys.argv[1:],
-                (whole_cluster, damage, point_in_time, under_traffic, across_failover, secure))
+    run_stories(sys.argv[1:], (whole_cluster, damage, point_in_time, under_traffic,
+                               across_failover, incomplete_archive, secure))

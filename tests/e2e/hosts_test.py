@@ -149,6 +149,22 @@ def add_and_remove():
                 "hk is gone")
 
 
+def abandoned_addition():
+    """A region whose hosts never start is removed, and its name can be used again."""
+    with PlannedCluster("sh", LIGHT) as cluster:
+        cluster.create("alice", "sh")
+        cluster.describe("eu")
+        add = ("region", "add", "eu", "--topology", cluster.topology)
+        cluster.refused(19, "again to continue", *add, "--hook", "false")
+        cluster.run("region", "remove", "eu", "--confirm=eu", "--hook", "true")
+        c.check(len(list(pathlib.Path(cluster.data, "hosts").iterdir())) == 3, "its bundles are gone")
+        cluster.await_healthy()
+        cluster.run(*add, "--hook", cluster.hook, timeout=300)
+        cluster.create("eve", "eu")
+        deliver(cluster, "eve", "alice", "hello")
+        c.check(cluster.json("verify")["equal"], "all copies are equal")
+
+
 def rejoin():
     """With etcd and TLS, a host and then a whole region are lost and come back."""
     with PlannedCluster("sh,hk,ca") as cluster:
@@ -204,4 +220,5 @@ def restore_to_hosts():
 
 
 if __name__ == "__main__":
-    run_stories(sys.argv[1:], (planning, readiness, add_and_remove, rejoin, restore_to_hosts))
+    run_stories(sys.argv[1:],
+                (planning, readiness, add_and_remove, abandoned_addition, rejoin, restore_to_hosts))

@@ -112,9 +112,18 @@ def stops_and_resumes():
             cluster.refused(REFUSED, "has not restarted",
                             "upgrade", "apply", "--hook", "true", "--wait", 3)
 
+            # A problem stops every run, and not only the one that caused it.
+            cluster.run("zone", "block", "hk/c")
+            cluster.refused(REFUSED, "(zone_blocked)",
+                            "upgrade", "apply", "--hook", cluster.hook, "--wait", 2)
+            cluster.run("zone", "unblock", "hk/c")
+
             # With a replica of one zone and a node of another down, no zone can be spared.
             for name in ("sh-replica-3", "sh-node-2"):
                 cluster.stop(name)
+            cluster.refused(REFUSED, "not safe",
+                            "upgrade", "apply", "--hook", cluster.hook, "--wait", 2)
+            cluster.stop("sh-replica-2")  # A zone that seems to be all down is checked too.
             cluster.refused(REFUSED, "not safe",
                             "upgrade", "apply", "--hook", cluster.hook, "--wait", 2)
             c.check(cluster.restarted == [], cluster.restarted)
