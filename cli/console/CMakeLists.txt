@@ -10,4 +10,4 @@ add_custom_command(OUTPUT embedded_files.cc
 add_library(homeport_console_files STATIC ${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cc)
 target_link_libraries(homeport_console_files PRIVATE homeport_flags)
 
-homeport_folder(COLD USES cli/common LINK homeport_console_files)
+homeport_folder(COLD USES cli/hosts LINK homeport_console_files)

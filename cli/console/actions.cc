@@ -8,8 +8,8 @@
 #include <thread>
 #include <utility>
 
-#include "cli/common/subprocess.h"
 #include "cli/console/commands.h"
+#include "cli/hosts/subprocess.h"
 #include "core/io/clock.h"
 #include "core/io/files.h"
 

@@ -1,7 +1,7 @@
 #include "cli/console/commands.h"
 
-#include "cli/common/subprocess.h"
 #include "cli/common/verbs.h"
+#include "cli/hosts/subprocess.h"
 
 namespace homeport::cli {
 

@@ -7,12 +7,12 @@
 #include <utility>
 
 #include "cli/common/journal.h"
-#include "cli/common/subprocess.h"
 #include "cli/common/verbs.h"
 #include "cli/failover/tail.h"
 #include "cli/hosts/layout.h"
 #include "cli/hosts/membership.h"
 #include "cli/hosts/plan.h"
+#include "cli/hosts/subprocess.h"
 #include "cli/local/make_region.h"
 #include "cli/local/up_state.h"
 #include "core/config/membership.h"

@@ -1,8 +1,8 @@
 // A member of an etcd cluster that `homeport host` runs as a coordination store.
 #pragma once
 
-#include "cli/common/subprocess.h"
 #include "cli/hosts/layout.h"
+#include "cli/hosts/subprocess.h"
 
 namespace homeport::cli {
 

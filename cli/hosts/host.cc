@@ -8,11 +8,11 @@
 #include <optional>
 
 #include "cli/common/credentials.h"
-#include "cli/common/subprocess.h"
 #include "cli/common/verbs.h"
 #include "cli/hosts/bundle.h"
 #include "cli/hosts/host_format.h"
 #include "cli/hosts/host_services.h"
+#include "cli/hosts/subprocess.h"
 #include "core/input.h"
 #include "core/io/files.h"
 

@@ -5,9 +5,9 @@
 
 #include <filesystem>
 
-#include "cli/common/subprocess.h"
 #include "cli/hosts/bundle.h"
 #include "cli/hosts/layout.h"
+#include "cli/hosts/subprocess.h"
 #include "cli/local/make_cluster.h"
 #include "cli/security/cert_store.h"
 #include "core/config/membership.h"

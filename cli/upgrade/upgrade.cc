@@ -9,10 +9,10 @@
 #include <thread>
 
 #include "cli/common/journal.h"
-#include "cli/common/subprocess.h"
 #include "cli/common/verbs.h"
 #include "cli/hosts/layout.h"
 #include "cli/hosts/membership.h"
+#include "cli/hosts/subprocess.h"
 #include "cli/upgrade/upgrade_checks.h"
 #include "core/io/clock.h"
 #include "core/version.h"

@@ -128,7 +128,7 @@ def damage():
         third = cluster.json("backup", "create", "--to", directory)
         c.check(third["written_bytes"] < third["bytes"] / 10, (second, third))
         c.check(before.items() <= files_in(directory).items(), "no file has changed")
-        c.check(not list(pathlib.Path(cluster.data).glob("sh/snapshots/*")), "no checkpoint is left")
+        c.check(not list(pathlib.Path(cluster.data).glob("sh/snapshots/*")), "no checkpoint stays")
 
         manifest = directory / f"backups/{third['id']}.json"
         needed = json.loads(manifest.read_text())["backup"]["files"]

@@ -157,7 +157,7 @@ def abandoned_addition():
         add = ("region", "add", "eu", "--topology", cluster.topology)
         cluster.refused(19, "again to continue", *add, "--hook", "false")
         cluster.run("region", "remove", "eu", "--confirm=eu", "--hook", "true")
-        c.check(len(list(pathlib.Path(cluster.data, "hosts").iterdir())) == 3, "its bundles are gone")
+        c.check(len(list(pathlib.Path(cluster.data, "hosts").iterdir())) == 3, "3 bundles stay")
         cluster.await_healthy()
         cluster.run(*add, "--hook", cluster.hook, timeout=300)
         cluster.create("eve", "eu")

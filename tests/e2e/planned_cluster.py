@@ -1,4 +1,4 @@
-"""A cluster that `homeport cluster plan` has spread over hosts. Each host is a loopback address with
+"""A cluster that `homeport cluster plan` has spread over hosts. Each is a loopback address with
 a directory of its own, and gets nothing but its bundle."""
 
 import pathlib

@@ -1,4 +1,4 @@
-#include "cli/common/subprocess.h"
+#include "cli/hosts/subprocess.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
