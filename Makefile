@@ -5,13 +5,13 @@ JOBS := $(shell nproc)
 # Tests with random worlds also take some seeds that come from the commit.
 export HOMEPORT_COMMIT_SEED := $(shell printf '%d' "0x$$(git rev-parse --short=7 HEAD 2>/dev/null || echo 1)")
 SOURCES = $(shell git ls-files -co --exclude-standard '*.h' '*.cc')
-LINTERS := clang-tidy flake8 mypy
+LINTERS := clang-tidy eslint flake8 mypy node-typescript
 
 .DEFAULT_GOAL := help
 .PHONY: help deps configure build demo sim fuzz bench check format format-check lint clean
 
 help:  ## This list
-	@awk -F ':.*##' '/^[a-z-]+:.*##/ {printf "  make %-14s%s\n", $$1, $$2}' Makefile
+	@awk -F ':.*##' '/^[a-z-]+:.*##/ {printf "  make %-17s%s\n", $$1, $$2}' Makefile
 
 deps:  ## Install what is needed to build, from Debian
 	@scripts/install-deps.sh
@@ -40,8 +40,9 @@ RUN_TESTS = scripts/run_tests.py --filter '$(TESTS)'
 RELEASE := 9b9a805
 
 test-deps:
-	@scripts/install-deps.sh chromium chromium-driver curl etcd-server iproute2 jq libfaketime \
-	  btrfs-progs openssl prometheus python3-jsonschema python3-yaml python3-zmq stunnel4 $(LINTERS)
+	@scripts/install-deps.sh chromium chromium-driver curl etcd-client etcd-server iproute2 jq \
+	  libfaketime btrfs-progs openssl prometheus python3-jsonschema python3-yaml python3-zmq \
+	  stunnel4 $(LINTERS)
 
 test-programs: configure test-deps
 	@cmake --build $(BUILD) --parallel $(JOBS)
@@ -53,7 +54,8 @@ test: test-programs  ## The fast tier, which CI runs; TESTS=REGEX runs only the 
 # The parts run one after the other, and a failure does not stop the later ones.
 test-all:  ## Everything: lint, the four targets below, runbooks and every target named *-test
 	@$(MAKE) --no-print-directory --keep-going --jobs=1 lint test-release test-fuzz test-asan test-tsan \
-	  runbooks upgrade-test deb-test install-test helm-test docker-test FROM=$(RELEASE) SCENARIOS=all
+	  runbooks upgrade-test deb-test deployment-test install-test helm-test docker-test \
+	  FROM=$(RELEASE) SCENARIOS=all
 
 test-release: test-programs  ## The fast and the slow tests of the release build
 	@command -v npm >/dev/null || scripts/install-deps.sh nodejs npm
@@ -116,10 +118,14 @@ upgrade-test: build  ## A rolling upgrade from an earlier commit's programs, und
 runbooks: build  ## The runbooks of docs/operations.md, by hand, as over several machines
 	@HOMEPORT_BIN=$(CURDIR)/build/bin python3 -B tests/e2e/runbooks.py
 
-.PHONY: deb-test install-test helm-test
+.PHONY: deb-test deployment-test install-test helm-test
 deb-test: deb  ## The packages on a fresh Debian 12 under systemd; needs root
 	@scripts/install-deps.sh debootstrap systemd-container
 	@python3 -B tests/packaging/deb_test.py $(BUILD)/packages
+
+deployment-test: deb  ## The commands of docs/deployment.md, on ten containers; needs root
+	@scripts/install-deps.sh debootstrap iproute2 systemd-container
+	@python3 -B tests/packaging/deployment_test.py $(BUILD)/packages
 
 install-test: deps  ## Build and install a fresh clone of the last commit
 	@python3 -B tests/packaging/source_install_test.py

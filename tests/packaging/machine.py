@@ -32,6 +32,10 @@ def wait_until(condition, what, seconds=120):
     return result
 
 
+def has_systemd():
+    return Path("/run/systemd/system").exists()
+
+
 def debian_mirror():
     """Returns $HOMEPORT_DEBIAN_MIRROR, or else the plain HTTP mirror that apt uses here."""
     used = run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages",
@@ -55,22 +59,32 @@ class Machine:
     def path(self, name):
         return self.root / name.lstrip("/")
 
-    def download(self, *packages):
-        """Fills apt's cache, because the running machine has no network."""
-        chroot = [shutil.which("chroot"), self.root, "apt-get", "-qq"]
-        run([*chroot, "update"], env=ENVIRONMENT)
-        run([*chroot, "install", "--download-only", "--no-install-recommends", *packages],
-            env=ENVIRONMENT)
+    def chroot(self, *command):
+        """Runs a command in the stopped machine's files, with this machine's network."""
+        return run([shutil.which("chroot"), self.root, *command], env=ENVIRONMENT)
+
+    def download(self, *packages, recommends=False):
+        """Fills apt's cache, because the running machine cannot reach a mirror."""
+        self.chroot("apt-get", "-qq", "update")
+        self.chroot("apt-get", "-qq", "install", "--download-only",
+                    "--install-recommends" if recommends else "--no-install-recommends", *packages)
+
+    def boot(self, *options, wrapper=()):
+        """Boots systemd, and passes `options` to systemd-nspawn, which `wrapper` executes."""
+        self._start([*wrapper, "systemd-nspawn", "--quiet", "--boot", *options, "--register=no",
+                     "--link-journal=no", "--console=read-only",
+                     *([] if has_systemd() else ["--keep-unit"]),
+                     "--directory", self.root], "systemd")
+
+    def wait_until_booted(self):
+        wait_until(lambda: self.sh("systemctl is-system-running || true")
+                   in ("running", "degraded"), "systemd has booted")
 
     def start(self):
         """Boots systemd. If that fails, sets `why_no_systemd` and starts without an init system."""
         try:
-            self._start(["systemd-nspawn", "--quiet", "--boot", "--private-network",
-                         "--register=no", "--link-journal=no", "--console=read-only",
-                         *([] if Path("/run/systemd/system").exists() else ["--keep-unit"]),
-                         "--directory", self.root], "systemd")
-            wait_until(lambda: self.sh("systemctl is-system-running || true")
-                       in ("running", "degraded"), "systemd has booted")
+            self.boot("--private-network")
+            self.wait_until_booted()
         except (AssertionError, OSError) as error:
             self.stop()
             self.why_no_systemd = f"{error}\n{self.log.read_text()[-1000:]}"
