@@ -65,13 +65,14 @@ bool HasRegionDirectory(const HostProcess& process) {
 }
 
 // Returns whether the regional store lists a copy of the rows for this node. Before the region's
-// first start there is no store to ask, but if another node serves, it must respond.
+// first start there is no store to ask, but if the region serves, it must respond.
 Result<bool> HadCopy(const ClusterConfig& config, const HostProcess& node) {
   if (node.info.number == 0) return false;
   ASSIGN_OR_RETURN(const auto tls, core::OpenProcessTls(config, node.info));
   core::SetProcessSecurity({tls});
-  const bool is_serving = std::ranges::any_of(node.region->nodes, [&](const core::NodeConfig& one) {
-    const auto ready = HttpGet(one.http, "/readyz", kRecordTimeout);
+  // A former incarnation may still hold the nodes' ports, but never those of the replicas.
+  const bool is_serving = std::ranges::any_of(node.region->replicas, [](const auto& replica) {
+    const auto ready = HttpGet(replica.http, "/readyz", kRecordTimeout);
     return ready.ok() && ready->code == 200;
   });
   core::Context context;

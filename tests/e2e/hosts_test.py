@@ -1,11 +1,13 @@
 """Clusters on separate hosts: planning, setting up, and changing the regions while they serve."""
 
+import http.server
 import json
 import os
 import pathlib
 import socket
 import subprocess
 import sys
+import threading
 
 import cluster as c
 from node_cluster import Traffic
@@ -74,6 +76,26 @@ def planning():
         config.write_text(config.read_text().replace(f"{second}:7110", f"{first}:7120"))
         warnings = cluster.json("config", "check", "--offline")["warnings"]
         c.check([one["check"] for one in warnings] == ["replicas"], warnings)
+
+
+def port_of_former_incarnation():
+    """A former incarnation may still report ready at a node's address while a host is set up."""
+    class Ready(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response(200)
+            self.send_header("Content-Length", "0")
+            self.end_headers()
+
+    with PlannedCluster("sh", LIGHT, up=False) as cluster:
+        cluster.is_over.set()
+        cluster.starter.join()
+        cluster.run("cluster", "plan", cluster.topology)
+        host, port = cluster.region("sh")["node"][1]["http"].split(":")
+        with http.server.HTTPServer((host, int(port)), Ready) as former:
+            threading.Thread(target=former.serve_forever, daemon=True).start()
+            done = cluster.set_up(cluster.host("sh", "a"))
+            former.shutdown()
+        c.check(done.returncode == 0, done)
 
 
 def readiness():
@@ -220,5 +242,5 @@ def restore_to_hosts():
 
 
 if __name__ == "__main__":
-    run_stories(sys.argv[1:],
-                (planning, readiness, add_and_remove, abandoned_addition, rejoin, restore_to_hosts))
+    run_stories(sys.argv[1:], (planning, port_of_former_incarnation, readiness, add_and_remove,
+                               abandoned_addition, rejoin, restore_to_hosts))
