@@ -113,6 +113,8 @@ FROM = $(or $(shell git rev-list --first-parent HEAD | while read -r commit; do 
 upgrade-test: build  ## A rolling upgrade from an earlier commit's programs, under traffic: FROM=COMMIT
 	@scripts/build-commit.sh $(FROM) build-from
 	@python3 tests/scenarios/run.py --upgrade-from build-from/bin docker/scenarios/rolling_restart.toml
+	@HOMEPORT_BIN=$(CURDIR)/build/bin HOMEPORT_OLD_BIN=$(CURDIR)/build-from/bin \
+	  python3 -B tests/e2e/upgrade_test.py from_release
 
 .PHONY: runbooks
 runbooks: build  ## The runbooks of docs/operations.md, by hand, as over several machines

@@ -1,6 +1,6 @@
 // homeport console: serves the operator's web page.
 //
-// Whoever can use the page acts with the credentials of the operator who started it. A secure
+// Every user of the page acts with the credentials of the operator who started it. A secure
 // cluster's console, and any that listens beyond the loopback interface, therefore requires an
 // access key. Without a key, the Host header must name this machine, so that a web page elsewhere
 // cannot reach the console through a DNS name of its own.

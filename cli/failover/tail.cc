@@ -26,9 +26,9 @@ bool IsGivenOut(const RegionConfig& former) {
   });
 }
 
-// How much of it its heir has read.
+// Returns how much of the tail the successor region has reconciled.
 Result<Tail> LookAtTail(FailoverCluster& cluster, const core::Takeovers& takeovers,
-                        const RegionConfig& former, const std::string& heir) {
+                        const RegionConfig& former, const std::string& successor) {
   Tail tail;
   const bool is_given_out = IsGivenOut(former);  // first: then its replicas have all
   ASSIGN_OR_RETURN(const DeadRegion dead,
@@ -50,7 +50,7 @@ Result<Tail> LookAtTail(FailoverCluster& cluster, const core::Takeovers& takeove
                     former.name);
     return tail;
   }
-  ASSIGN_OR_RETURN(const router::RegionReport report, cluster.client().ReportOf(heir));
+  ASSIGN_OR_RETURN(const router::RegionReport report, cluster.client().ReportOf(successor));
   for (const auto& [stream, committed] : dead.committed) {
     const uint64_t cut = takeovers.CutOf(stream).value();
     uint64_t read = cut;
@@ -61,7 +61,7 @@ Result<Tail> LookAtTail(FailoverCluster& cluster, const core::Takeovers& takeove
     tail.left += committed - std::min(read, committed);
   }
   if (tail.left > 0) {
-    tail.waits_for = fmt::format("{} has reconciled {} of {} entries that only {} had", heir,
+    tail.waits_for = fmt::format("{} has reconciled {} of {} entries that only {} had", successor,
                                  tail.entries - tail.left, tail.entries, former.name);
   }
   return tail;
@@ -75,10 +75,11 @@ Result<Tail> AwaitTail(FailoverCluster& cluster, const RegionConfig& former, int
   while (true) {
     ASSIGN_OR_RETURN(const TakeoverView view, cluster.View());
     const core::Takeovers& takeovers = view.record.state.committed;
-    const RegionConfig* heir = cluster.config().FindRegion(takeovers.HeirOf(former.incarnation));
-    if (heir == nullptr)
+    const RegionConfig* successor =
+        cluster.config().FindRegion(takeovers.HeirOf(former.incarnation));
+    if (successor == nullptr)
       return Status::Unavailable("the region's successor is not in the configuration");
-    ASSIGN_OR_RETURN(Tail tail, LookAtTail(cluster, takeovers, former, heir->name));
+    ASSIGN_OR_RETURN(Tail tail, LookAtTail(cluster, takeovers, former, successor->name));
     if (tail.waits_for.empty() || core::SteadyNow() > end) return tail;
     if (tail.waits_for != told) Say(tail.waits_for);
     told = tail.waits_for;
