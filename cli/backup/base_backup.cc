@@ -213,7 +213,7 @@ class BaseBackup {
     for (bool more = true; more;) {
       const auto page = store.AskFor<coordination::Rows>(list, kCoordinationTimeout);
       if (!page.ok()) {
-        // A lost store is one reason to restore, and the rows have what a restore cannot do without.
+        // A restore can do without the store, because the rows hold the failovers too.
         manifest_.unreachable.emplace_back("the coordination store");
         return {};
       }

@@ -1,5 +1,5 @@
-// The stream archive of a backup holds the entries of all live streams that follow its positions, in
-// numbered segment files. docs/formats.md has their format.
+// The stream archive of a backup holds the entries of all live streams that follow its positions,
+// in numbered segment files. docs/formats.md has their format.
 #pragma once
 
 #include <atomic>
@@ -36,7 +36,7 @@ Status ReadArchive(const std::string& dir, const Manifest& base, int64_t until_m
 // trimming, so a slow archiver never fills a replica's disk; it fails instead.
 class StreamArchiver {
  public:
-  // Reads the streams of `regions`, which must be the live ones. A segment is written every `every`.
+  // Reads the streams of `regions`, which must be the live ones. `every` separates the segments.
   static Result<std::unique_ptr<StreamArchiver>> Start(
       const std::string& dir, const Manifest& base, uint16_t shards,
       const std::vector<core::RegionConfig>& regions, std::chrono::milliseconds every);

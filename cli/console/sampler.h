@@ -1,5 +1,5 @@
-// Sampler reads the metrics of every node and replica every two seconds, on a thread of its own, and
-// keeps the charts' values of the last hour in memory. Thread safe.
+// Sampler reads the metrics of every node and replica every two seconds, on a thread of its own,
+// and keeps the charts' values of the last hour in memory. Thread safe.
 #pragma once
 
 #include <atomic>

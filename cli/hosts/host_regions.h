@@ -19,8 +19,8 @@ Result<ClusterConfig> PlanNewRegion(ClusterConfig config, const std::string& top
 Result<ClusterConfig> PlanNextIncarnation(ClusterConfig config, const std::string& topology_file,
                                           const std::string& region, const std::string& from);
 
-// Writes the bundles, tells the running nodes about the region, and sets up its hosts. Each step can
-// be repeated.
+// Writes the bundles, tells the running nodes about the region, and sets up its hosts. Each step
+// can be repeated.
 Status AnnounceAndSetUp(const ClusterConfig& config, const std::string& region,
                         const std::string& hook);
 

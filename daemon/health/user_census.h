@@ -20,7 +20,7 @@ class UserCensus {
   UserCensus(const core::StoreView* store, uint16_t shards, core::Incarnation home)
       : store_(store), shards_(shards), home_(home) {}
 
-  // Returns the result of the last scan, or nullopt before the first, and starts a scan that is due.
+  // Returns the result of the last scan, if there was one, and starts a scan that is due.
   std::optional<uint64_t> Poll(core::Instant now);
 
  private:
