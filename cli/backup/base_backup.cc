@@ -130,8 +130,8 @@ class BaseBackup {
   // Only the files of the node that gave the last backup are already in the repository.
   Result<router::SnapshotAnswer> ChooseCheckpoint() {
     std::vector<core::ProcessInfo> nodes = core::ProcessesOf(config_);
-    std::ranges::stable_partition(nodes,
-                                  [&](const auto& one) { return one.Name() == last_.source; });
+    std::stable_partition(nodes.begin(), nodes.end(),
+                          [&](const auto& one) { return one.Name() == last_.source; });
     Status why = Status::Unavailable("none is live");
     for (const core::ProcessInfo& node : nodes) {
       if (node.role != core::Role::kNode || stop_) continue;

@@ -4,6 +4,11 @@
 // cluster's console, and any that listens beyond the loopback interface, therefore requires an
 // access key. Without a key, the Host header must name this machine, so that a web page elsewhere
 // cannot reach the console through a DNS name of its own.
+
+// Debian's build has this, and the linter does not get the flags of pkg-config.
+#ifndef CPPHTTPLIB_OPENSSL_SUPPORT
+#define CPPHTTPLIB_OPENSSL_SUPPORT
+#endif
 #include <fmt/format.h>
 #include <httplib.h>
 #include <openssl/crypto.h>

@@ -41,8 +41,9 @@ std::vector<UpgradeStep> PlanUpgradeSteps(const ClusterConfig& config,
     }
     const auto first = static_cast<ptrdiff_t>(steps.size());
     for (auto& [key, processes] : parts) {
-      std::ranges::stable_partition(
-          processes, [](const auto& one) { return one.process.role == core::Role::kReplica; });
+      std::stable_partition(processes.begin(), processes.end(), [](const auto& one) {
+        return one.process.role == core::Role::kReplica;
+      });
       steps.push_back({&region, key.second, std::move(processes), is_failed});
     }
     std::stable_partition(steps.begin() + first, steps.end(),
