@@ -11,6 +11,8 @@
 #include <cstring>
 #include <filesystem>
 
+#include <atomic>
+#include <future>
 #include "core/io/directories.h"
 #include "core/io/files.h"
 
@@ -20,6 +22,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr size_t kCopyBlockBytes = 256 << 10;
+constexpr size_t kWriteBackBytes = 2 << 20;
+constexpr size_t kFilesAtOnce = 4;
 constexpr uint64_t kManifestBytesMax = 256 << 20;
 constexpr std::string_view kManifestSuffix = ".json";
 
@@ -50,6 +54,12 @@ class HashingSink {
         std::fwrite(bytes.data(), 1, bytes.size(), file_.get()) < bytes.size()) {
       failure_ = FileError("write", path_);
     }
+    unwritten_ += bytes.size();
+    if (file_ != nullptr && unwritten_ >= kWriteBackBytes) {
+      // The disk then works while the next bytes are hashed. Finish reports any error.
+      ::sync_file_range(fileno(file_.get()), 0, 0, SYNC_FILE_RANGE_WRITE);
+      unwritten_ = 0;
+    }
     return failure_;
   }
 
@@ -67,6 +77,7 @@ class HashingSink {
   const std::unique_ptr<XXH3_state_t, decltype(&XXH3_freeState)> state_{XXH3_createState(),
                                                                         XXH3_freeState};
   File file_;
+  size_t unwritten_ = 0;
   Status failure_;
 };
 
@@ -188,6 +199,24 @@ Status BackupRepository::CheckObject(const BackupFile& file, const std::string& 
   ASSIGN_OR_RETURN(const std::string checksum, sink.Finish());
   if (checksum == file.checksum) return {};
   return Status::Corrupt(path + " is damaged: its checksum does not match");
+}
+
+Status BackupRepository::CheckObjects(const std::vector<BackupFile>& files,
+                                      const std::string& copy_into) const {
+  std::atomic<size_t> next = 0;
+  const auto work = [&] {
+    Status checked;
+    for (size_t i = 0; checked.ok() && (i = next++) < files.size();) {
+      checked =
+          CheckObject(files[i], copy_into.empty() ? "" : copy_into + '/' + files[i].file.name);
+    }
+    if (!checked.ok()) next = files.size();
+    return checked;
+  };
+  std::array<std::future<Status>, kFilesAtOnce> workers;
+  for (auto& worker : workers) worker = std::async(std::launch::async, work);
+  for (auto& worker : workers) RETURN_IF_ERROR(worker.get());
+  return {};
 }
 
 Result<uint64_t> BackupRepository::Remove(const std::set<std::string>& ids) const {

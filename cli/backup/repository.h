@@ -51,6 +51,10 @@ class BackupRepository {
   // Reads the whole object, and returns kCorrupt if it is missing or has other bytes. If `copy_to`
   // is given, it also writes the object durably to that new file.
   Status CheckObject(const BackupFile& file, const std::string& copy_to = "") const;
+  // Checks several objects side by side. If `copy_into` is given, it also writes each into that
+  // directory, under its file's name.
+  Status CheckObjects(const std::vector<BackupFile>& files,
+                      const std::string& copy_into = "") const;
 
   // Deletes these backups, and then every file that no other backup needs. Returns the bytes freed.
   // It deletes nothing if the manifest of a remaining backup cannot be read. REQUIRES: the lock.

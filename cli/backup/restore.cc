@@ -223,7 +223,7 @@ Status WriteRestored(const BackupRepository& repository, const RestoreOptions& o
 }  // namespace
 
 Status VerifyBackup(const BackupRepository& repository, const Manifest& backup, int64_t until_ms) {
-  for (const BackupFile& file : backup.files) RETURN_IF_ERROR(repository.CheckObject(file));
+  RETURN_IF_ERROR(repository.CheckObjects(backup.files));
   return ReadArchive(repository.StreamsOf(backup.id), backup, until_ms,
                      [](const ArchivedEntry&) { return Status(); });
 }

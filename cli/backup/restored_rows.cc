@@ -21,19 +21,21 @@ namespace homeport::cli {
 namespace {
 
 // Deletes the rows that describe the source region itself, as a region snapshot leaves them out.
-Status DropRowsOfSource(uint16_t shards, core::Store* store) {
+// It seeks only to the tables that have rows.
+Status DropRowsOfSource(core::Store* store) {
+  const size_t prefix_bytes = core::TablePrefix({}, {}).size();
   core::WriteBatch batch;
-  for (uint16_t shard = 0; shard < shards; ++shard) {
-    for (int number = 1; number <= UINT8_MAX; ++number) {
-      const auto table = static_cast<core::Table>(number);
-      if (core::GoesAlong(table)) continue;
-      const std::string prefix = core::TablePrefix(core::ShardId(shard), table);
-      store->Scan(prefix, core::PrefixEnd(prefix), [&](std::string_view key, std::string_view) {
-        batch.Delete(key);
-        return true;
-      });
-    }
-  }
+  std::string next;
+  do {
+    store->Scan(std::exchange(next, {}), "", [&](std::string_view key, std::string_view) {
+      if (core::GoesAlong(core::TableOf(key))) {
+        next = core::PrefixEnd(key.substr(0, prefix_bytes));
+        return false;
+      }
+      batch.Delete(key);
+      return true;
+    });
+  } while (!next.empty());
   batch.Delete(core::FreezeKey());
   return store->Write(batch);
 }
@@ -111,17 +113,15 @@ Result<router::Seed> PrepareRestoredRows(const BackupRepository& repository, con
                                          int64_t until_ms, const ClusterConfig& original,
                                          const ClusterConfig& restored, const std::string& dir) {
   RETURN_IF_ERROR(core::MakeDirectories(dir));
-  for (const BackupFile& file : backup.files) {
-    RETURN_IF_ERROR(repository.CheckObject(file, dir + '/' + file.file.name));
-  }
+  RETURN_IF_ERROR(repository.CheckObjects(backup.files, dir));
   RETURN_IF_ERROR(core::SyncDirectory(dir));
   ASSIGN_OR_RETURN(const auto store, core::RocksStore::Open(dir));
   // No entry addresses a new incarnation, so the same rows serve all of them.
   const core::Incarnation any = restored.regions.front().incarnation;
-  RETURN_IF_ERROR(DropRowsOfSource(original.shards, store.get()));
+  RETURN_IF_ERROR(DropRowsOfSource(store.get()));
   RETURN_IF_ERROR(core::FinishSnapshot(original.shards, backup.incarnation, any, store.get()));
   // That has marked the streams as missing from the relay log, but nobody can ask for them.
-  RETURN_IF_ERROR(DropRowsOfSource(original.shards, store.get()));
+  RETURN_IF_ERROR(DropRowsOfSource(store.get()));
   RETURN_IF_ERROR(ApplyArchive(repository.StreamsOf(backup.id), backup, until_ms, original,
                                {any, original.shards}, store.get()));
   coordination::TakeoverRecord record;
