@@ -47,7 +47,8 @@ std::string_view WhatToTry(const core::Status& why) {
     case Code::kBadRequest:
       return "see `homeport --help` and docs/cli.md";
     case Code::kUnavailable:
-      return "see `homeport status`; `homeport up --data DIR` starts a local cluster";
+      return "see `homeport status`; start the processes with `systemctl start homeport.target` on "
+             "a host, or with `homeport up --data DIR` in a local cluster";
     case Code::kCorrupt:
       return "see docs/operations.md; do not delete anything before reading it";
     case Code::kIo:

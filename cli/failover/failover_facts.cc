@@ -63,9 +63,8 @@ Result<TakeoverView> FailoverCluster::View() {
   coordination::RowMap rows;
   for (bool more = true; more;) {
     const std::string after = rows.empty() ? "" : rows.rbegin()->first;
-    ASSIGN_OR_RETURN(
-        const coordination::Rows page,
-        store_->AskFor<coordination::Rows>(coordination::List{"", after}, kStoreTimeout));
+    ASSIGN_OR_RETURN(const coordination::Rows page,
+                     store_->Read(coordination::List{"", after}, kStoreTimeout));
     for (const coordination::Row& row : page.rows) rows[row.key] = row;
     more = page.more && !page.rows.empty();
   }

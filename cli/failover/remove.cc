@@ -75,8 +75,8 @@ Status Retire(const Globals& globals, const RemoveOptions& options,
 Status Abandon(FailoverCluster& cluster, core::Incarnation incarnation) {
   ASSIGN_OR_RETURN(
       const auto found,
-      cluster.store().AskFor<coordination::Rows>(
-          coordination::Get{coordination::IncarnationKey(incarnation)}, kRetireTimeout));
+      cluster.store().Read(coordination::Get{coordination::IncarnationKey(incarnation)},
+                           kRetireTimeout));
   for (const coordination::Row& row : found.rows) {
     ASSIGN_OR_RETURN(auto record, coordination::DecodeIncarnation(row.value));
     if (record.state == IncarnationState::kRetired) return {};

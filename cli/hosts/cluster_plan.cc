@@ -101,7 +101,7 @@ Status ApplyPlan(const Globals& globals, const ClusterOptions& options,
   RETURN_IF_ERROR(WriteBundles(config));
   RETURN_IF_ERROR(UseCredentials(globals, config));
   // Another operator may have changed the regions. Before the first start there is no store to ask.
-  if (const Result<bool> pulled = PullMembership(&config); pulled.ok() && *pulled) {
+  if (const Result<bool> pulled = PullMembership(&config, /*tries=*/1); pulled.ok() && *pulled) {
     RETURN_IF_ERROR(WriteBundles(config));
   }
   const std::set<std::string> all = HostsWithBundles(config);

@@ -32,10 +32,9 @@ class StoreRow {
   }
 
   // A missing row has an empty value.
-  Result<coordination::Row> Read() {
+  Result<coordination::Row> Read(int tries = 3) {
     if (!store_) return opened_;
-    ASSIGN_OR_RETURN(const auto found,
-                     store_->AskFor<coordination::Rows>(coordination::Get{key_}, kRowTimeout));
+    ASSIGN_OR_RETURN(const auto found, store_->Read(coordination::Get{key_}, kRowTimeout, tries));
     return found.rows.empty() ? coordination::Row() : found.rows.front();
   }
 
@@ -71,14 +70,15 @@ int NumberIn(const std::string& text) {
 
 }  // namespace
 
-Result<bool> MergePublishedMembership(ClusterConfig* config) {
-  ASSIGN_OR_RETURN(const coordination::Row row, StoreRow(*config, core::kMembershipKey).Read());
+Result<bool> MergePublishedMembership(ClusterConfig* config, int tries) {
+  ASSIGN_OR_RETURN(const coordination::Row row,
+                   StoreRow(*config, core::kMembershipKey).Read(tries));
   if (row.value.empty()) return false;
   return core::MergeMembership(row.value, kPublishedName, config);
 }
 
-Result<bool> PullMembership(ClusterConfig* config) {
-  RETURN_IF_ERROR(MergePublishedMembership(config).status());
+Result<bool> PullMembership(ClusterConfig* config, int tries) {
+  RETURN_IF_ERROR(MergePublishedMembership(config, tries).status());
   // On a host, `config` also has what its nodes have learned, and the file does not.
   ASSIGN_OR_RETURN(const std::string text, core::ReadTextFile(config->file, core::kConfigBytesMax));
   ASSIGN_OR_RETURN(const ClusterConfig written, core::ParseClusterConfig(text, config->file));

@@ -9,9 +9,9 @@
 namespace homeport::cli {
 
 // Merges the published membership into `config` and its file. Returns whether they have changed.
-Result<bool> PullMembership(ClusterConfig* config);
+Result<bool> PullMembership(ClusterConfig* config, int tries = 3);
 // The same, but it leaves the file as it is.
-Result<bool> MergePublishedMembership(ClusterConfig* config);
+Result<bool> MergePublishedMembership(ClusterConfig* config, int tries = 1);
 // Publishes the membership of `config`, merged with what is already published.
 Status PublishMembership(ClusterConfig config);
 

@@ -35,6 +35,15 @@ class BlockingStore {
     CHECK(wanted != nullptr, "an answer is of its request's kind");
     return std::move(*wanted);
   }
+  // Reads with a Get or a List, and tries again if the store is unavailable, as it is during an
+  // election. Each try may take `timeout`.
+  core::Result<Rows> Read(const Request& request, core::Duration timeout, int tries = 3) {
+    while (true) {
+      core::Result<Rows> rows = AskFor<Rows>(request, timeout);
+      if (rows.ok() || !core::IsNotNow(rows.status().code()) || --tries <= 0) return rows;
+    }
+  }
+
   // Until it is over. kUnavailable: not within `timeout`; it may have been carried out.
   core::Status Run(RecordChange& change, core::Duration timeout) {
     const core::Instant end = core::SteadyNow() + timeout;

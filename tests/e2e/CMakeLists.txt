@@ -29,7 +29,7 @@ homeport_e2e_test(front front_test.py SECONDS 15)
 homeport_e2e_test(gateway gateway_test.py SECONDS 10)
 homeport_e2e_test(help help_test.py SECONDS 5)
 homeport_e2e_test(hosts hosts_test.py SECONDS 10
-  ARGS planning port_of_former_incarnation readiness)
+  ARGS planning port_of_former_incarnation readiness slow_store)
 homeport_e2e_test(import_own_again import_test.py SECONDS 10 ARGS own again)
 homeport_e2e_test(import_own_quiet import_test.py SECONDS 5 ARGS own quiet)
 homeport_e2e_test(migrate migrate_test.py SECONDS 20 TIMEOUT 900)

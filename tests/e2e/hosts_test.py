@@ -4,6 +4,7 @@ import http.server
 import json
 import os
 import pathlib
+import signal
 import socket
 import subprocess
 import sys
@@ -187,6 +188,19 @@ def abandoned_addition():
         c.check(cluster.json("verify")["equal"], "all copies are equal")
 
 
+def slow_store():
+    """A command outlasts a pause of the coordination store that is longer than one timeout."""
+    with c.Cluster(regions="sh") as cluster:
+        pid = next(one["pid"] for one in cluster.processes() if one["role"] == "coordinator")
+        os.kill(pid, signal.SIGSTOP)
+        resume = threading.Timer(4, os.kill, (pid, signal.SIGCONT))
+        resume.start()
+        try:
+            cluster.run("config", "pull")
+        finally:
+            resume.join()
+
+
 def rejoin():
     """With etcd and TLS, a host and then a whole region are lost and come back."""
     with PlannedCluster("sh,hk,ca") as cluster:
@@ -243,4 +257,4 @@ def restore_to_hosts():
 
 if __name__ == "__main__":
     run_stories(sys.argv[1:], (planning, port_of_former_incarnation, readiness, add_and_remove,
-                               abandoned_addition, rejoin, restore_to_hosts))
+                               abandoned_addition, slow_store, rejoin, restore_to_hosts))
