@@ -18,6 +18,12 @@ info:
     expired or revoked token returns UNAUTHENTICATED (401). A valid token that does not allow the
     request returns REFUSED (403). docs/security.md says who may call what. Without `[auth]`, no
     route needs a token.
+servers:
+  - url: "{scheme}://{address}"
+    description: The `api` address of a region, a gateway or an edge
+    variables:
+      scheme: {default: https, enum: [http, https]}
+      address: {default: sh.chat.example}
 security: [{}, {bearer: []}]
 paths:
   /v1/hello:
@@ -27,6 +33,7 @@ paths:
       security: []
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Hello"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/uins:
     post:
@@ -34,6 +41,7 @@ paths:
       summary: Allocates a new uin in this region, as the first of the three steps that create an account
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Uin"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/names:
     post:
@@ -42,6 +50,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ClaimName"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Uin"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/names/{kind}/{name}:
     get:
@@ -52,6 +61,7 @@ paths:
         - {name: name, in: path, required: true, schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Resolved"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/accounts:
     post:
@@ -62,6 +72,7 @@ paths:
         "200":
           description: Success. If the request has no uin, the response is the account
           content: {application/json: {schema: {oneOf: [{$ref: "#/components/schemas/Resolved"}, {$ref: "#/components/schemas/Changed"}]}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/accounts/{uin}:
     get:
@@ -71,6 +82,7 @@ paths:
         - {name: uin, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Resolved"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/send:
     post:
@@ -79,6 +91,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Send"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Sent"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/sync:
     post:
@@ -87,6 +100,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Sync"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Page"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/news:
     post:
@@ -95,6 +109,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AwaitNews"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/News"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/handles:
     post:
@@ -103,6 +118,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ReserveHandle"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Claim"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/handles/{name}:
     get:
@@ -113,6 +129,7 @@ paths:
         - {name: latest, in: query, description: "Read from the home region instead of the nearest copy", schema: {type: boolean}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Handle"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/accounts/{owner}/handles:
     get:
@@ -123,6 +140,7 @@ paths:
         - {name: latest, in: query, description: "Read from the home region instead of the nearest copy", schema: {type: boolean}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Handles"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/accounts/{owner}/handles/{name}:
     put:
@@ -134,6 +152,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Claim"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     delete:
       operationId: release_handle
@@ -145,6 +164,7 @@ paths:
         - {$ref: "#/components/parameters/Once"}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/devices:
     post:
@@ -156,6 +176,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RegisterDevice"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/DeviceNumber"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/devices/{device}:
     delete:
@@ -166,6 +187,7 @@ paths:
         - {name: device, in: path, required: true, schema: {type: integer}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/revoke:
     post:
@@ -177,6 +199,7 @@ paths:
       requestBody: {required: false, content: {application/json: {schema: {$ref: "#/components/schemas/Revoke"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/profile:
     post:
@@ -188,6 +211,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SetProfile"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/recall:
     post:
@@ -196,6 +220,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Recall"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/contacts/{peer}/ask:
     post:
@@ -208,6 +233,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AskContact"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/contacts/{peer}:
     delete:
@@ -219,6 +245,7 @@ paths:
         - {$ref: "#/components/parameters/Once"}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/contacts/{peer}/block:
     post:
@@ -231,6 +258,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BlockContact"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/contacts/{peer}/remark:
     post:
@@ -243,6 +271,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RemarkContact"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/read:
     post:
@@ -253,14 +282,18 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/MarkRead"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups:
     post:
       operationId: create_group
-      summary: Creates a group that a user owns, in the same way as `create` with a uin
+      summary: Creates a group that a user owns. With a uin, performs only the last step, as `create` does
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/CreateGroup"}}}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        "200":
+          description: Success. If the request has no uin, the response is the account
+          content: {application/json: {schema: {oneOf: [{$ref: "#/components/schemas/Resolved"}, {$ref: "#/components/schemas/Changed"}]}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/rename:
     post:
@@ -272,6 +305,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RenameGroup"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/close:
     post:
@@ -283,6 +317,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/CloseGroup"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/members/{user}:
     delete:
@@ -295,6 +330,7 @@ paths:
         - {$ref: "#/components/parameters/Once"}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/transfer:
     post:
@@ -306,6 +342,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/TransferGroup"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/records/{table}:
     post:
@@ -317,8 +354,22 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SyncRecords"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Records"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/users/{user}/records/{table}/{key}:
+    get:
+      operationId: get_record
+      summary: Returns the record with this key, and its version
+      parameters:
+        - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
+        - {name: table, in: path, required: true, schema: {$ref: "#/components/schemas/RecordTable"}}
+        - {name: key, in: path, required: true, schema: {type: string, minLength: 1}}
+        - {name: level, in: query, description: "`latest` reads at the home, `any` reads the nearest copy, and `critical` reads a copy that has the version `at_least`. The default is `critical` with `at_least`, and otherwise `latest`", schema: {type: string, enum: [latest, any, critical]}}
+        - {name: at_least, in: query, description: "The lowest acceptable version, for the level `critical`", schema: {$ref: "#/components/schemas/Version"}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RecordRead"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: put_record
       summary: Creates or replaces the record with this key
@@ -327,9 +378,11 @@ paths:
         - {name: table, in: path, required: true, schema: {$ref: "#/components/schemas/RecordTable"}}
         - {name: key, in: path, required: true, schema: {type: string, minLength: 1}}
         - {$ref: "#/components/parameters/Once"}
+        - {$ref: "#/components/parameters/Expects"}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PutRecord"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     delete:
       operationId: delete_record
@@ -339,8 +392,10 @@ paths:
         - {name: table, in: path, required: true, schema: {$ref: "#/components/schemas/RecordTable"}}
         - {name: key, in: path, required: true, schema: {type: string, minLength: 1}}
         - {$ref: "#/components/parameters/Once"}
+        - {$ref: "#/components/parameters/Expects"}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/join:
     post:
@@ -352,6 +407,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Member"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/leave:
     post:
@@ -363,6 +419,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Member"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/members:
     get:
@@ -374,6 +431,7 @@ paths:
         - {name: limit, in: query, required: false, schema: {type: integer, maximum: 1000}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Members"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: add_member
@@ -384,6 +442,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AddMember"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/groups/{group}/sequenced:
     post:
@@ -394,6 +453,150 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AwaitSequenced"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Sequenced"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /v1/users/{user}/conversations:
+    get:
+      operationId: conversations
+      summary: Returns one page of a user's conversations, newest first
+      parameters:
+        - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
+        - {$ref: "#/components/parameters/Before"}
+        - {$ref: "#/components/parameters/Limit"}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Conversations"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /v1/users/{user}/conversations/{with}/messages:
+    get:
+      operationId: messages
+      summary: Returns one page of a conversation's history, newest first
+      description: >
+        The history includes group events, but no notices of edits or recalls. Returns REFUSED (403)
+        for a group that the user is not in and has no messages from.
+      parameters:
+        - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
+        - {name: with, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
+        - {$ref: "#/components/parameters/Before"}
+        - {$ref: "#/components/parameters/Limit"}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/History"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /v1/users/{user}/groups:
+    get:
+      operationId: groups
+      summary: Returns one page of the groups that a user is in
+      parameters:
+        - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
+        - {name: after, in: query, description: "The `next` of the previous page", schema: {$ref: "#/components/schemas/Id"}}
+        - {$ref: "#/components/parameters/Limit"}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Groups"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /v1/edit:
+    post:
+      operationId: edit
+      summary: Replaces the body of a message through the sender's home region
+      description: >
+        Returns REFUSED (403) if the message is not the user's own, was recalled or is older than
+        `edit_seconds`, or if the recipient blocks the user.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Edit"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /v1/typing:
+    post:
+      operationId: typing
+      summary: Signals that a user is typing, or has stopped
+      description: >
+        The signal is kept only in memory. Repeat it every 3 s while the user types. In a group,
+        only members may signal.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Typing"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/TypingNoted"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /v1/users/{user}/conversations/{with}/signals:
+    get:
+      operationId: signals
+      summary: Returns whether the peer is online and who is typing, or waits until that changes
+      description: >
+        If either user blocks the other, the peer appears offline and not typing. In a group, only
+        members may ask.
+      parameters:
+        - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
+        - {name: with, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
+        - {$ref: "#/components/parameters/State"}
+        - {$ref: "#/components/parameters/Wait"}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Signals"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /v1/users/{user}/presence:
+    get:
+      operationId: presence
+      summary: Returns whether a user is online, or waits until that changes. Only a service may do this
+      parameters:
+        - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
+        - {$ref: "#/components/parameters/State"}
+        - {$ref: "#/components/parameters/Wait"}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Signals"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /v1/users/{user}:
+    delete:
+      operationId: delete_user
+      summary: Deletes a user in every region
+      description: >
+        The rows are erased in the background. The name becomes free, and the uin is never used
+        again. Messages that were delivered to others stay, with an empty `sender_name`.
+      parameters:
+        - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /v1/groups/{group}:
+    delete:
+      operationId: delete_group
+      summary: Deletes a group in every region
+      parameters:
+        - {name: group, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
+        - {name: by, in: query, description: "The group's owner. A service may omit it", schema: {$ref: "#/components/schemas/Id"}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Changed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /v1/users/{user}/export:
+    get:
+      operationId: export
+      summary: Returns one page of everything that is held about a user
+      parameters:
+        - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
+        - {name: cursor, in: query, description: "The `next` of the previous page", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Export"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /v1/feed:
+    get:
+      operationId: feed
+      summary: Returns the committed changes of all regions after a cursor
+      description: >
+        Only a service, or an operator who may read bodies, may do this. Each event arrives at least
+        once, and the events of one subject arrive in order. Their content is read at the time of
+        the request. A cursor is valid at every node of every region.
+      parameters:
+        - {name: cursor, in: query, description: "Empty for the oldest retained event, `now` for the present, or the `next` of a response", schema: {type: string}}
+        - {name: limit, in: query, description: "The maximum number of events", schema: {type: integer, maximum: 1000, default: 100}}
+        - {$ref: "#/components/parameters/Wait"}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Feed"}}}}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /v1/stream:
     get:
@@ -407,6 +610,7 @@ paths:
       security: []
       responses:
         "101": {description: "The WebSocket is open"}
+        4XX: {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
 components:
   securitySchemes:
@@ -425,7 +629,12 @@ components:
         and returns the first response, provided that it is among the last 128 changes of the user
         or group. The same key with a different change returns REFUSED (403) and does nothing.
         Without a key, the change is applied every time.
-      schema: {$ref: "#/components/schemas/Id"}
+      schema: {$ref: "#/components/schemas/Key"}
+    Before: {name: before, in: query, description: "The `next` of the previous page. A forged cursor, or one from another list, returns BAD_REQUEST (400)", schema: {type: string}}
+    Limit: {name: limit, in: query, description: "The maximum number of items. A page can be short or empty although `next` is set", schema: {type: integer, maximum: 200, default: 50}}
+    State: {name: state, in: query, description: "The `state` of the previous response. The request is held while it is still current", schema: {type: string}}
+    Wait: {name: wait_ms, in: query, description: "How long to hold the request while there is nothing new. The server waits at most 30000 ms", schema: {type: integer, maximum: 300000}}
+    Expects: {name: expects, in: query, description: "The version that the record must have, or `0.0.0` if it must be absent. A mismatch returns REFUSED (403). It may also be given in the body", schema: {$ref: "#/components/schemas/Version"}}
   responses:
     Problem:
       description: >
@@ -440,9 +649,18 @@ components:
   schemas:
     Id: {type: string, pattern: "^[0-9]{1,20}$", example: "281474976710657"}
     IdOrNull: {type: string, nullable: true, pattern: "^[0-9]{1,20}$"}
+    Key:
+      type: string
+      pattern: "^([0-9]{1,20}|[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12})$"
+      description: A 64-bit number or a UUID. A UUID stands for the first 8 bytes, big-endian, of the SHA-256 of its lower-case text, and responses show that number
+    Version: {type: string, pattern: "^[0-9]+[.][0-9]+[.][0-9]+$", example: "0.0.3", description: "Compare the three numbers from left to right"}
+    Next: {type: string, nullable: true, description: "The cursor of the next page, or null on the last page"}
+    ContentType: {type: string, maxLength: 128, pattern: "^[ -~]*$", example: text/markdown}
+    Nothing: {type: string, nullable: true, enum: [null], description: "Only null, for which OpenAPI 3.0 has no type"}
     Kind: {type: string, enum: [user, group]}
     Epoch:
       type: object
+      required: [takeover, move]
       properties: {takeover: {type: integer}, move: {type: integer}}
     Problem:
       type: object
@@ -454,6 +672,7 @@ components:
         detail: {type: string}
         home:
           type: object
+          required: [region, api, epoch]
           properties: {region: {type: string}, api: {type: string, nullable: true}, epoch: {$ref: "#/components/schemas/Epoch"}}
         retry_after_ms: {type: integer}
         owner: {$ref: "#/components/schemas/Id"}
@@ -462,6 +681,7 @@ components:
         limit: {type: integer}
     Hello:
       type: object
+      required: [cluster, region, shards, regions]
       properties:
         cluster: {type: string}
         region: {type: string}
@@ -470,8 +690,9 @@ components:
           type: array
           items:
             type: object
+            required: [region, gateway, api]
             properties: {region: {type: string}, gateway: {type: string}, api: {type: string, nullable: true}}
-    Uin: {type: object, properties: {uin: {$ref: "#/components/schemas/Id"}}}
+    Uin: {type: object, required: [uin], properties: {uin: {$ref: "#/components/schemas/Id"}}}
     ReserveHandle:
       type: object
       required: [owner, name]
@@ -482,11 +703,13 @@ components:
       properties: {claim: {$ref: "#/components/schemas/Id"}, proof: {$ref: "#/components/schemas/Id"}}
     Handle:
       type: object
+      required: [handle]
       description: "`handle` is null if the handle has never been claimed"
       properties:
         handle:
           type: object
           nullable: true
+          required: [name, state]
           properties:
             name: {type: string}
             state: {type: string, enum: [free, reserved, owned, held]}
@@ -496,12 +719,14 @@ components:
             held_for: {$ref: "#/components/schemas/Id"}
     Handles:
       type: object
+      required: [names]
       properties:
         names:
           type: array
           items:
             type: object
             description: "`lost_to` is present if another account's earlier claim won the handle"
+            required: [name, since]
             properties: {name: {type: string}, since: {type: string, format: date-time}, lost_to: {$ref: "#/components/schemas/Id"}}
     RegisterDevice:
       type: object
@@ -537,15 +762,18 @@ components:
     Recall:
       type: object
       required: [from, client_message_id]
-      properties: {from: {$ref: "#/components/schemas/Id"}, client_message_id: {$ref: "#/components/schemas/Id"}}
+      properties: {from: {$ref: "#/components/schemas/Id"}, client_message_id: {$ref: "#/components/schemas/Key"}}
     AskContact: {type: object, description: "A message to send with the contact request", properties: {text: {type: string}, base64: {type: string}}}
-    BlockContact: {type: object, properties: {blocked: {type: boolean, default: true}}}
+    BlockContact: {type: object, properties: {blocked: {type: boolean, description: "The default is true"}}}
     RemarkContact: {type: object, description: "Give `remark` or `remark_base64`", properties: {remark: {type: string}, remark_base64: {type: string}}}
     CreateGroup:
       type: object
-      required: [uin, owner]
-      description: Give `name` or `name_base64`. As for `create`, the uin must be new and the name must already be bound to it
+      required: [owner]
+      description: Give `name` or `name_base64`, and either `uin` or the optional `home`, `handle` and `client_message_id`. A uin must be new, and the name must already be bound to it
       properties:
+        home: {type: string, description: "The home region. The default is the region that receives the request"}
+        handle: {type: string, description: "A handle to claim, which is a name that is unique in the cluster"}
+        client_message_id: {$ref: "#/components/schemas/Key"}
         uin: {$ref: "#/components/schemas/Id"}
         name: {type: string}
         name_base64: {type: string}
@@ -557,7 +785,7 @@ components:
       required: [by]
       description: Give `title` or `title_base64`
       properties: {by: {$ref: "#/components/schemas/Id"}, title: {type: string}, title_base64: {type: string}}
-    CloseGroup: {type: object, required: [by], properties: {by: {$ref: "#/components/schemas/Id"}, closed: {type: boolean, default: true}}}
+    CloseGroup: {type: object, required: [by], properties: {by: {$ref: "#/components/schemas/Id"}, closed: {type: boolean, description: "The default is true"}}}
     AddMember: {type: object, required: [by, user], properties: {by: {$ref: "#/components/schemas/Id"}, user: {$ref: "#/components/schemas/Id"}}}
     TransferGroup: {type: object, required: [by, to], properties: {by: {$ref: "#/components/schemas/Id"}, to: {$ref: "#/components/schemas/Id"}}}
     RecordTable: {type: string, pattern: "^[a-z0-9_]{1,32}$", example: drafts}
@@ -571,6 +799,7 @@ components:
     PutRecord: {type: object, description: "Give `value` or `base64`, up to 64 KiB", properties: {value: {type: string}, base64: {type: string}}}
     Records:
       type: object
+      required: [records, snapshot, more]
       properties:
         records:
           type: array
@@ -585,7 +814,7 @@ components:
       required: [with, through]
       description: "`with` is the uin of a user or group"
       properties: {with: {$ref: "#/components/schemas/Id"}, through: {$ref: "#/components/schemas/Place"}}
-    DeviceNumber: {type: object, properties: {device: {type: integer}}}
+    DeviceNumber: {type: object, required: [device], properties: {device: {type: integer}}}
     Changed: {type: object, required: [changed], properties: {changed: {type: boolean}}}
     ClaimName:
       type: object
@@ -595,7 +824,7 @@ components:
     CreateAccount:
       type: object
       required: [kind]
-      description: Give `name` or `name_base64`, and either `uin` or the optional `home`, `handle` and `client_message_id`. On the WebSocket, `uin` is required
+      description: Give `name` or `name_base64`, and either `uin` or the optional `home`, `handle`, `owner`, `title` and `client_message_id`
       properties:
         kind: {$ref: "#/components/schemas/Kind"}
         name: {type: string}
@@ -603,10 +832,14 @@ components:
         uin: {$ref: "#/components/schemas/Id"}
         home: {type: string, description: "The home region. The default is the region that receives the request"}
         handle: {type: string, description: "A handle to claim, which is a name that is unique in the cluster"}
-        client_message_id: {allOf: [{$ref: "#/components/schemas/Id"}], description: "A random idempotency key. Repeating the request with the same key returns the same account"}
+        client_message_id: {allOf: [{$ref: "#/components/schemas/Key"}], description: "A random idempotency key. Repeating the request with the same key returns the same account"}
+        owner: {allOf: [{$ref: "#/components/schemas/Id"}], description: "The owner and first member (groups only). A group without one is an open room"}
+        title: {type: string, description: "The title of a group with an owner"}
+        title_base64: {type: string}
+    AccountOrNull: {oneOf: [{$ref: "#/components/schemas/Account"}, {$ref: "#/components/schemas/Nothing"}]}
     Account:
       type: object
-      nullable: true
+      required: [uin, kind, home, epoch, created_at]
       properties:
         uin: {$ref: "#/components/schemas/Id"}
         kind: {$ref: "#/components/schemas/Kind"}
@@ -628,7 +861,7 @@ components:
       type: object
       required: [account, bound]
       properties:
-        account: {$ref: "#/components/schemas/Account"}
+        account: {$ref: "#/components/schemas/AccountOrNull"}
         bound: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "The uin that the name is bound to, if this region does not know its account"}
     Send:
       type: object
@@ -636,12 +869,13 @@ components:
       description: Give `to` or `group`, and `text` or `base64` (up to 64 KiB). For a month, a request with the same client message id counts as the same message, and returns REFUSED (403) if its recipient or body differs
       properties:
         from: {$ref: "#/components/schemas/Id"}
-        client_message_id: {$ref: "#/components/schemas/Id"}
+        client_message_id: {$ref: "#/components/schemas/Key"}
         to: {$ref: "#/components/schemas/Id"}
         group: {$ref: "#/components/schemas/Id"}
         text: {type: string}
         base64: {type: string}
-    Sent: {type: object, properties: {id: {$ref: "#/components/schemas/Id"}}}
+        content_type: {$ref: "#/components/schemas/ContentType"}
+    Sent: {type: object, required: [id], properties: {id: {$ref: "#/components/schemas/Id"}}}
     Sync:
       type: object
       required: [user]
@@ -654,14 +888,16 @@ components:
         wait_ms: {type: integer, maximum: 300000, description: "How long to hold the request while there is nothing to return. The server waits at most 30000 ms"}
     Page:
       type: object
+      required: [snapshot, more, account, contacts, conversations, messages]
       properties:
         snapshot: {type: string}
         more: {type: boolean, description: "If true, more data is waiting, so send the next request immediately"}
-        account: {allOf: [{$ref: "#/components/schemas/Account"}], description: "Present, together with `devices`, if the account changed"}
+        account: {allOf: [{$ref: "#/components/schemas/AccountOrNull"}], description: "Null unless the account changed, in which case `devices` is present too"}
         devices:
           type: array
           items:
             type: object
+            required: [device, registered_at, seen_at]
             properties:
               device: {type: integer}
               name: {type: string}
@@ -674,25 +910,34 @@ components:
             Returned with `account`, if there are any. These are handles that the user was granted,
             but that an earlier claim by another account won after a failover. Show them to the
             user, who may choose another handle. Each stays in the list until it is released.
-          items: {type: object, properties: {name: {type: string}, owner: {$ref: "#/components/schemas/Id"}}}
+          items: {type: object, required: [name, owner], properties: {name: {type: string}, owner: {$ref: "#/components/schemas/Id"}}}
         contacts: {type: array, items: {$ref: "#/components/schemas/Contact"}, description: "The contacts that changed"}
         conversations: {type: array, items: {$ref: "#/components/schemas/Conversation"}, description: "The conversations whose positions changed"}
         messages: {type: array, items: {$ref: "#/components/schemas/Message"}}
+        memberships: {type: array, items: {$ref: "#/components/schemas/Membership"}, description: "The open rooms that the user joined or left, and the user's groups that were deleted"}
+    Membership:
+      type: object
+      required: [group, member]
+      properties: {group: {$ref: "#/components/schemas/Id"}, group_name: {type: string}, group_name_base64: {type: string}, member: {type: boolean}}
     Conversation:
       type: object
+      required: [with, read, peer_read, peer_delivered]
       properties:
         with: {$ref: "#/components/schemas/Id"}
         with_name: {type: string}
         with_name_base64: {type: string}
-        read:
-          type: object
-          nullable: true
-          description: How far the user has read. `id` is null in a group or if it is no longer known. `seq` applies only to a group
-          properties: {place: {$ref: "#/components/schemas/Place"}, id: {$ref: "#/components/schemas/IdOrNull"}, seq: {type: integer}}
+        read: {$ref: "#/components/schemas/ReadPosition"}
         peer_read: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "The id of the last of the user's messages that the peer has read"}
         peer_delivered: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "The id of the last of the user's messages that reached a device of the peer"}
+    ReadPosition:
+      type: object
+      required: [place, id]
+      nullable: true
+      description: How far the user has read. `id` is null in a group or if it is no longer known. `seq` applies only to a group
+      properties: {place: {$ref: "#/components/schemas/Place"}, id: {$ref: "#/components/schemas/IdOrNull"}, seq: {type: integer}}
     Contact:
       type: object
+      required: [peer, relation, blocked, changed_at]
       properties:
         peer: {$ref: "#/components/schemas/Id"}
         peer_name: {type: string}
@@ -706,6 +951,7 @@ components:
         changed_at: {type: string, format: date-time}
     Message:
       type: object
+      required: [id, sender, group, seq, place, sent_at]
       properties:
         id: {$ref: "#/components/schemas/Id"}
         sender: {$ref: "#/components/schemas/Id"}
@@ -733,6 +979,10 @@ components:
         recalled: {type: boolean, description: "The message was recalled and its body is gone"}
         recall: {type: boolean, description: "This item is a notice that the message with this id was recalled"}
         expired: {type: boolean, description: "The group no longer keeps the message, so only `group`, `seq` and `place` are valid"}
+        content_type: {$ref: "#/components/schemas/ContentType"}
+        edited_at: {type: string, format: date-time}
+        revision: {allOf: [{$ref: "#/components/schemas/Version"}], description: "Present if the message was edited. The highest revision wins"}
+        edit: {type: boolean, description: "This item is a notice with the new body of the earlier message with this id"}
     AwaitNews:
       type: object
       required: [user]
@@ -748,6 +998,7 @@ components:
           items: {type: object, required: [table], properties: {table: {$ref: "#/components/schemas/RecordTable"}, snapshot: {type: string}}}
     News:
       type: object
+      required: [news, replaced]
       properties:
         news: {type: boolean}
         replaced: {type: boolean}
@@ -755,11 +1006,185 @@ components:
     Member: {type: object, required: [user], properties: {user: {$ref: "#/components/schemas/Id"}}}
     Members:
       type: object
+      required: [members, next]
       properties:
         members: {type: array, items: {$ref: "#/components/schemas/Id"}}
         next: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "The value to pass as `after` for the next page, or null on the last page"}
     AwaitSequenced:
       type: object
       required: [sender, client_message_id]
-      properties: {sender: {$ref: "#/components/schemas/Id"}, client_message_id: {$ref: "#/components/schemas/Id"}, wait_ms: {type: integer, maximum: 300000}}
-    Sequenced: {type: object, properties: {seq: {type: integer, nullable: true}}}
+      properties: {sender: {$ref: "#/components/schemas/Id"}, client_message_id: {$ref: "#/components/schemas/Key"}, wait_ms: {type: integer, maximum: 300000}}
+    Sequenced: {type: object, required: [seq], properties: {seq: {type: integer, nullable: true}}}
+    ListedConversation:
+      type: object
+      required: [with, read, peer_read, peer_delivered, kind, unread, last_message]
+      properties:
+        with: {$ref: "#/components/schemas/Id"}
+        with_name: {type: string}
+        with_name_base64: {type: string}
+        read: {$ref: "#/components/schemas/ReadPosition"}
+        peer_read: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "The id of the last of the user's messages that the peer has read"}
+        peer_delivered: {allOf: [{$ref: "#/components/schemas/IdOrNull"}], description: "The id of the last of the user's messages that reached a device of the peer"}
+        kind: {$ref: "#/components/schemas/Kind"}
+        title: {type: string, description: "The title (groups only)"}
+        title_base64: {type: string}
+        unread: {type: integer, description: "The number of retained messages from others after the read position. Recalled messages count, and group events do not"}
+        last_message: {$ref: "#/components/schemas/Message"}
+    Conversations:
+      type: object
+      required: [conversations, next]
+      properties: {conversations: {type: array, items: {$ref: "#/components/schemas/ListedConversation"}}, next: {$ref: "#/components/schemas/Next"}}
+    History:
+      type: object
+      required: [messages, next]
+      properties: {messages: {type: array, items: {$ref: "#/components/schemas/Message"}}, next: {$ref: "#/components/schemas/Next"}}
+    Groups:
+      type: object
+      required: [groups, next]
+      properties: {groups: {type: array, items: {$ref: "#/components/schemas/Account"}}, next: {$ref: "#/components/schemas/Next"}}
+    Edit:
+      type: object
+      required: [from, message]
+      description: Give `text` or `base64` (up to 64 KiB). Without `content_type`, the message keeps its own
+      properties:
+        from: {$ref: "#/components/schemas/Id"}
+        message: {allOf: [{$ref: "#/components/schemas/Key"}], description: "The client message id of the message"}
+        text: {type: string}
+        base64: {type: string}
+        content_type: {$ref: "#/components/schemas/ContentType"}
+        client_message_id: {allOf: [{$ref: "#/components/schemas/Key"}], description: "The idempotency key of this edit"}
+    RecordRead:
+      type: object
+      required: [record, version]
+      properties:
+        record:
+          type: object
+          nullable: true
+          required: [changed_at]
+          properties: {value: {type: string}, base64: {type: string}, changed_at: {type: string, format: date-time}}
+        version: {$ref: "#/components/schemas/Version"}
+    Typing:
+      type: object
+      required: [from]
+      description: Give `to` or `group`
+      properties:
+        from: {$ref: "#/components/schemas/Id"}
+        to: {$ref: "#/components/schemas/Id"}
+        group: {$ref: "#/components/schemas/Id"}
+        typing: {type: boolean, description: "The default is true"}
+    TypingNoted: {type: object, required: [expires_in_ms], properties: {expires_in_ms: {type: integer}}}
+    Signals:
+      type: object
+      required: [online, typing, state]
+      properties:
+        online: {type: boolean, description: "The user holds a subscription or a long poll, or did within the last 5 s. False for a group"}
+        typing:
+          type: array
+          maxItems: 32
+          items: {type: object, required: [user], properties: {user: {$ref: "#/components/schemas/Id"}, name: {type: string}, name_base64: {type: string}}}
+        state: {type: string, description: "Pass this value to wait for the next change"}
+    Export:
+      type: object
+      required: [rows, next]
+      properties:
+        rows:
+          type: array
+          items: {type: object, required: [table], additionalProperties: true, description: "The other fields depend on the table", properties: {table: {type: string}}}
+        next: {$ref: "#/components/schemas/Next"}
+    Feed:
+      type: object
+      required: [events, next, more]
+      properties:
+        events: {type: array, items: {$ref: "#/components/schemas/FeedEvent"}}
+        next: {type: string, description: "The cursor to store once the events are processed"}
+        more: {type: boolean, description: "If true, more data is waiting, so send the next request immediately"}
+    EventId: {type: string, description: "An event that arrives again has the same id"}
+    FeedEvent:
+      oneOf:
+        - {$ref: "#/components/schemas/MessageEvent"}
+        - {$ref: "#/components/schemas/AccountEvent"}
+        - {$ref: "#/components/schemas/MemberEvent"}
+        - {$ref: "#/components/schemas/RecordEvent"}
+        - {$ref: "#/components/schemas/GapEvent"}
+    MessageEvent:
+      type: object
+      required: [id, type, timestamp, data]
+      description: The subject is the recipient or the group. `message` is null if it is gone or was replaced
+      properties:
+        id: {$ref: "#/components/schemas/EventId"}
+        type: {type: string, enum: [message.created, message.edited, message.recalled]}
+        timestamp: {type: string, format: date-time}
+        data:
+          type: object
+          required: [subject, kind, sender, message]
+          properties:
+            subject: {$ref: "#/components/schemas/Id"}
+            kind: {$ref: "#/components/schemas/Kind"}
+            sender: {$ref: "#/components/schemas/Id"}
+            message: {oneOf: [{$ref: "#/components/schemas/Message"}, {$ref: "#/components/schemas/Nothing"}]}
+    AccountEvent:
+      type: object
+      required: [id, type, timestamp, data]
+      description: The subject is the account. `account` is null once it is deleted
+      properties:
+        id: {$ref: "#/components/schemas/EventId"}
+        type: {type: string, enum: [account.created, account.updated, account.moved, account.deleted]}
+        timestamp: {type: string, format: date-time}
+        data:
+          type: object
+          required: [subject, kind, account]
+          properties:
+            subject: {$ref: "#/components/schemas/Id"}
+            kind: {$ref: "#/components/schemas/Kind"}
+            account: {$ref: "#/components/schemas/AccountOrNull"}
+    MemberEvent:
+      type: object
+      required: [id, type, timestamp, data]
+      description: The subject is the group
+      properties:
+        id: {$ref: "#/components/schemas/EventId"}
+        type: {type: string, enum: [member.added, member.removed]}
+        timestamp: {type: string, format: date-time}
+        data:
+          type: object
+          required: [subject, kind, user]
+          properties:
+            subject: {$ref: "#/components/schemas/Id"}
+            kind: {$ref: "#/components/schemas/Kind"}
+            user: {$ref: "#/components/schemas/Id"}
+    RecordEvent:
+      type: object
+      required: [id, type, timestamp, data]
+      description: The value is present only while this version is current. Once the user is deleted, only `subject` and `kind` remain
+      properties:
+        id: {$ref: "#/components/schemas/EventId"}
+        type: {type: string, enum: [record.put, record.deleted]}
+        timestamp: {type: string, format: date-time}
+        data:
+          type: object
+          required: [subject, kind]
+          properties:
+            subject: {$ref: "#/components/schemas/Id"}
+            kind: {$ref: "#/components/schemas/Kind"}
+            table: {type: string}
+            key: {type: string}
+            key_base64: {type: string}
+            version: {$ref: "#/components/schemas/Version"}
+            value: {type: string}
+            base64: {type: string}
+    GapEvent:
+      type: object
+      required: [id, type, timestamp, data]
+      description: The events of these stream entries are past the retention limit. `timestamp` is that of the last missed event
+      properties:
+        id: {$ref: "#/components/schemas/EventId"}
+        type: {type: string, enum: [feed.gap]}
+        timestamp: {type: string, format: date-time}
+        data:
+          type: object
+          required: [region, shard, first_entry, last_entry]
+          properties:
+            region: {type: string}
+            shard: {type: integer}
+            first_entry: {$ref: "#/components/schemas/Id"}
+            last_entry: {$ref: "#/components/schemas/Id"}
