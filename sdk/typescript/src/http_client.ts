@@ -1,0 +1,176 @@
+import { Access } from "./access.js";
+import { HomeportError, fromProblem, toHomeportError } from "./errors.js";
+import { routes } from "./generated/routes.js";
+import { encodeRequest, waitOf } from "./json.js";
+import { randomId } from "./platform.js";
+import { Backoff, sleep, within } from "./timing.js";
+import type { Args, ConnectOptions, Operation, Result, Schemas } from "./types.js";
+
+const FEED_WAIT_MS = 20_000;
+
+export interface CallOptions {
+  signal?: AbortSignal;
+  /** Replaces the client's `retryMs` for this call. */
+  retryMs?: number;
+  /** Receives each failure after which the call is tried again. */
+  onRetry?: (error: HomeportError) => void;
+}
+
+export interface FeedOptions extends CallOptions {
+  /** A cursor from `checkpoint`, or "now". The default is the oldest retained event. */
+  cursor?: string;
+  /** If false, the iterator ends once it has caught up. The default is true. */
+  follow?: boolean;
+  /** The maximum number of events in a page, and thus between two checkpoints. */
+  limit?: number;
+  /** Receives the cursor to store, once the loop's body has finished with all events before it. */
+  checkpoint?: (cursor: string) => void | Promise<void>;
+}
+
+interface HttpRequest {
+  method: string;
+  target: string;
+  body?: string;
+}
+
+function pathSegment(name: string, value: string | undefined): string {
+  // A URL parser removes dot segments, even escaped ones, which would select another route.
+  if (value === undefined || /^\.{0,2}$/.test(value)) {
+    throw new HomeportError("BAD_REQUEST", `${name} must not be missing, empty, "." or ".."`);
+  }
+  return encodeURIComponent(value);
+}
+
+function requestOf(operation: Operation, args: object): HttpRequest {
+  const { method, path, keyed } = routes[operation];
+  const rest = new Map<string, unknown>(
+    Object.entries(args).filter(([, value]) => value !== undefined),
+  );
+  // Creating an account with a given uin is idempotent by itself, and takes no key.
+  if (keyed && !rest.has("client_message_id") && !rest.has("uin"))
+    rest.set("client_message_id", randomId());
+  const target = path.replace(/{(\w+)}/g, (_, name: string) => {
+    const value = String(rest.get(name));
+    return pathSegment(name, rest.delete(name) ? value : undefined);
+  });
+  if (method === "POST" || method === "PUT") {
+    return { method, target, body: encodeRequest(Object.fromEntries(rest)) };
+  }
+  const query = [...rest].map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`);
+  return { method, target: query.length > 0 ? `${target}?${query.join("&")}` : target };
+}
+
+async function exchange(
+  url: string,
+  { method, target, body }: HttpRequest,
+  token: string | undefined,
+  signal: AbortSignal,
+): Promise<unknown> {
+  const headers = new Headers();
+  if (token !== undefined) headers.set("Authorization", `Bearer ${token}`);
+  if (body !== undefined) headers.set("Content-Type", "application/json");
+  const response = await fetch(url + target, { method, headers, body, signal, redirect: "error" });
+  if (response.ok) return response.json();
+  if (response.headers.get("Content-Type")?.startsWith("application/problem+json")) {
+    throw fromProblem((await response.json()) as Schemas["Problem"]);
+  }
+  throw new Error(`${url} returned HTTP status ${response.status}`);
+}
+
+/** Calls any route over HTTP. It holds no connection of its own and need not be closed. */
+export class HttpClient {
+  readonly #access: Access;
+  /** The URL that served the last call, or to which a call was redirected. */
+  #preferred?: string;
+
+  constructor(options: ConnectOptions | Access) {
+    this.#access = options instanceof Access ? options : new Access(options);
+  }
+
+  /**
+   * Calls a route by its `operationId`. Transient failures are retried over all URLs, under one
+   * idempotency key. Rejects with a `HomeportError`, or with the reason of an aborted signal.
+   */
+  async call<O extends Operation>(
+    operation: O,
+    args: Args<O>,
+    { signal, retryMs = this.#access.retryMs, onRetry }: CallOptions = {},
+  ): Promise<Result<O>> {
+    const { endpoints, backoffMaxMs } = this.#access;
+    const request = requestOf(operation, args);
+    const deadline = performance.now() + retryMs;
+    const backoff = new Backoff(backoffMaxMs);
+    for (;;) {
+      let pauseMs = backoff.next();
+      for (const url of endpoints.round(() => this.#preferred)) {
+        try {
+          const result = await this.#attempt(url, request, waitOf(args), signal);
+          this.#preferred = url;
+          return result as Result<O>;
+        } catch (cause) {
+          signal?.throwIfAborted();
+          const error = toHomeportError(cause);
+          const retryAfterMs = error.problem?.retry_after_ms ?? 0;
+          if (!error.transient) throw error;
+          if (error.code !== "OVERLOADED") {
+            endpoints.failed(url);
+            this.#preferred = endpoints.learn(error.problem?.home?.api);
+          }
+          if (performance.now() + retryAfterMs >= deadline) throw error;
+          onRetry?.(error);
+          pauseMs += retryAfterMs;
+          if (error.code === "OVERLOADED") break;
+        }
+      }
+      await sleep(Math.min(pauseMs, deadline - performance.now()), signal);
+    }
+  }
+
+  /**
+   * Yields the change feed, at least once and in order for each subject. While following, it
+   * outlasts any outage. It ends when `signal` is aborted, and throws if the request is refused.
+   */
+  async *feed(options: FeedOptions = {}): AsyncGenerator<Schemas["FeedEvent"], void> {
+    const { follow = true, limit, signal, checkpoint } = options;
+    const retryMs = options.retryMs ?? (follow ? Infinity : undefined);
+    let cursor = options.cursor;
+    for (;;) {
+      // A held request for "now" would skip events if it had to be repeated.
+      const wait_ms = follow && cursor !== "now" ? FEED_WAIT_MS : 0;
+      let page;
+      try {
+        page = await this.call("feed", { cursor, limit, wait_ms }, { ...options, retryMs });
+      } catch (error) {
+        if (signal?.aborted) return;
+        throw error;
+      }
+      yield* page.events;
+      if (page.next !== cursor) await checkpoint?.(page.next);
+      cursor = page.next;
+      if (!follow && !page.more) return;
+    }
+  }
+
+  /** Sends a request to one URL, and once more with a fresh token if the cached one is refused. */
+  async #attempt(url: string, request: HttpRequest, waitMs: number, signal?: AbortSignal) {
+    for (let mayRenew = this.#access.renewable; ; mayRenew = false) {
+      const token = await this.#access.token(signal);
+      signal?.throwIfAborted();
+      const cancel = new AbortController();
+      try {
+        const response = exchange(url, request, token, cancel.signal);
+        return await within(
+          this.#access.attemptMs + waitMs,
+          `a request to ${url}`,
+          response,
+          signal,
+        );
+      } catch (error) {
+        cancel.abort();
+        if (toHomeportError(error).code !== "UNAUTHENTICATED") throw error;
+        this.#access.discard(token);
+        if (!mayRenew) throw error;
+      }
+    }
+  }
+}
