@@ -25,6 +25,17 @@ build: configure  ## build/bin/homeport, homeportd, and homeport-wan for tests
 demo: build  ## Three regions on this machine, a story through them, and a check
 	@$(BUILD)/bin/homeport demo
 
+.PHONY: node-deps sdk chat
+# A Node.js from elsewhere brings its own npm, which conflicts with Debian's.
+node-deps: deps
+	@command -v npm >/dev/null || scripts/install-deps.sh ca-certificates nodejs npm
+
+sdk: node-deps  ## The TypeScript SDK, in sdk/typescript/dist
+	@sdk/typescript/scripts/build.sh
+
+chat: build sdk  ## The web chat on a temporary cluster of two regions
+	@HOMEPORT_BIN=$(abspath $(BUILD))/bin node examples/web-chat/local.js --open
+
 # The Debian revision of the packages. Raise it to ship a new build of the same version.
 DEB_REVISION := 1
 .PHONY: deb
@@ -39,7 +50,7 @@ TESTS :=
 RUN_TESTS = scripts/run_tests.py --filter '$(TESTS)'
 RELEASE := 9b9a805
 
-test-deps:
+test-deps: sdk
 	@scripts/install-deps.sh chromium chromium-driver curl etcd-client etcd-server iproute2 jq \
 	  libfaketime btrfs-progs openssl prometheus python3-jsonschema python3-yaml python3-zmq \
 	  stunnel4 $(LINTERS)
@@ -58,7 +69,6 @@ test-all:  ## Everything: lint, the four targets below, runbooks and every targe
 	  FROM=$(RELEASE) SCENARIOS=all
 
 test-release: test-programs  ## The fast and the slow tests of the release build
-	@command -v npm >/dev/null || scripts/install-deps.sh nodejs npm
 	@$(RUN_TESTS) all --build $(BUILD)
 
 test-fuzz: fuzzer  ## A few seconds of libFuzzer for each target
@@ -104,7 +114,7 @@ bench: build  ## Speed of the queue and of messages, on this machine
 
 # What the programs are not made of.
 NO_SOURCES := ':!*.md' ':!*.py' ':!*/tests/*' ':!tests' ':!docs' ':!docker' ':!scripts' ':!.*' \
-  ':!Makefile'
+  ':!Makefile' ':!sdk' ':!examples'
 # The last commit whose programs are not this tree's: to upgrade from the same ones shows nothing.
 FROM = $(or $(shell git rev-list --first-parent HEAD | while read -r commit; do \
   git diff --quiet $$commit -- $(NO_SOURCES) || { echo $$commit; break; }; done), \
@@ -181,10 +191,10 @@ format:  ## Format all sources
 format-check: deps
 	@clang-format --dry-run --Werror $(SOURCES)
 
-lint: configure  ## Linters and type checkers, on the files that are newer than the release
+lint: configure node-deps  ## Linters and type checkers, on the files that are newer than the release
 	@scripts/install-deps.sh $(LINTERS)
 	@cmake --build $(BUILD) --parallel $(JOBS) --target schemas
 	@scripts/lint.sh && scripts/check_layers.py && scripts/lint.py --build $(BUILD)
 
 clean:  ## Remove what was built
-	@rm -rf $(BUILD)
+	@rm -rf $(BUILD) $(addprefix sdk/typescript/,build dist node_modules) examples/node_modules

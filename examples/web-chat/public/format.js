@@ -1,0 +1,23 @@
+/** @import { Schemas } from "@homeport/client" */
+
+/** @param {string | undefined} name */
+export function nameOf(name) {
+  return name || "Deleted account";
+}
+
+/** @param {Schemas["Message"]} message */
+export function textOf(message) {
+  const { event } = message;
+  if (message.recalled) return "Message recalled";
+  if (!event) return message.text ?? "Binary message";
+  const action = `${nameOf(message.sender_name)} ${event}`;
+  if (event === "added" || event === "removed") return `${action} ${nameOf(message.subject_name)}`;
+  return `${action} the group`;
+}
+
+/** @param {Schemas["Message"]} message */
+export function timeOf(message) {
+  const date = new Date(message.sent_at);
+  const isToday = date.toDateString() === new Date().toDateString();
+  return date.toLocaleString([], isToday ? { timeStyle: "short" } : { dateStyle: "medium" });
+}
