@@ -82,6 +82,8 @@ class NodeProcess {
 
   Status Run() {
     if (node_.number == region_.nodes.front().number) {
+      RETURN_IF_ERROR(AwaitFormatting());
+      if (stop_) return {};
       const Status begun = Bootstrap(context_, config_, region_, stop_);
       if (stop_ || !begun.ok()) return stop_ ? Status() : begun;
     }
@@ -99,6 +101,26 @@ class NodeProcess {
   }
 
  private:
+  // A host may learn of a new region, and start its first node, before `host setup` has formatted the
+  // region's directory. If the node made its own directory then, the region would never begin.
+  Status AwaitFormatting() {
+    const auto is_formatted = [&] {
+      return core::Exists(config_.DirectoryOf(region_) + "/IDENTITY") ||
+             core::Exists(config_.DirectoryOf(region_, node_) + "/IDENTITY");
+    };
+    if (region_.bootstrap_from.empty() || is_formatted()) return {};
+    Progress progress;
+    RETURN_IF_ERROR(progress.Listen(region_));
+    ASSIGN_OR_RETURN(const auto store,
+                     RecordStore::Open(context_, config_, region_, kStoreTimeout));
+    while (!stop_ && !is_formatted()) {
+      // With a record the region has begun, and this node has lost its disk.
+      if (const auto record = store->Read(); record.ok() && *record) break;
+      progress.Wait(Status::Unavailable("it is waiting for `homeport host setup` on this host"));
+    }
+    return {};
+  }
+
   Status Serve() {
     NodeHostOptions options{{config_, region_.name}, node_, directory_.get(), {}, {}};
     {

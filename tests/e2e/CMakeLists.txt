@@ -69,7 +69,7 @@ homeport_e2e_test(failover_by_lease failover_by_lease_test.py SLOW ALONE SECONDS
 homeport_e2e_test(failover_on_etcd failover_on_etcd_test.py SLOW ALONE SECONDS 20)
 homeport_e2e_test(full_disk full_disk_test.py SLOW SECONDS 50)
 homeport_e2e_test(groups groups_test.py SLOW SECONDS 100 TIMEOUT 900)
-foreach(story add_and_remove abandoned_addition rejoin restore_to_hosts)
+foreach(story add_and_remove abandoned_addition started_before_setup rejoin restore_to_hosts)
   homeport_e2e_test(hosts_${story} hosts_test.py SLOW ALONE SECONDS 50 TIMEOUT 900 ARGS ${story})
 endforeach()
 homeport_e2e_test(import_real_faults import_test.py SLOW SECONDS 130 TIMEOUT 1800

@@ -188,6 +188,26 @@ def abandoned_addition():
         c.check(cluster.json("verify")["equal"], "all copies are equal")
 
 
+def started_before_setup():
+    """A new region begins even if its first node is started before its host has been set up."""
+    with PlannedCluster("sh", LIGHT) as cluster:
+        cluster.describe("eu")
+        add = ("region", "add", "eu", "--topology", cluster.topology)
+        cluster.refused(19, "again to continue", *add, "--hook", "false")
+        early = cluster.hosts / cluster.host("eu", "a") / "early.toml"
+        early.parent.mkdir()
+        early.write_text(pathlib.Path(cluster.data, "cluster.toml").read_text())
+        log = pathlib.Path(cluster.root, "early.log")
+        with subprocess.Popen([cluster.bin + "d", "--config", early, "--process", "eu-node-1",
+                               "--log-file", log]) as node:
+            try:
+                c.wait_for("the node waits", lambda: log.exists() and "waits" in log.read_text())
+            finally:
+                node.terminate()
+        cluster.run(*add, "--hook", cluster.hook, "--wait", 60, timeout=300)
+        cluster.create("eve", "eu")
+
+
 def slow_store():
     """A command outlasts a pause of the coordination store that is longer than one timeout."""
     with c.Cluster(regions="sh") as cluster:
@@ -257,4 +277,5 @@ def restore_to_hosts():
 
 if __name__ == "__main__":
     run_stories(sys.argv[1:], (planning, port_of_former_incarnation, readiness, add_and_remove,
-                               abandoned_addition, slow_store, rejoin, restore_to_hosts))
+                               abandoned_addition, started_before_setup, slow_store, rejoin,
+                               restore_to_hosts))
