@@ -33,6 +33,7 @@ include(Install)
 foreach(folder core coordination quorum_queue replicator router daemon cli)
   add_subdirectory(${folder}/tests)
 endforeach()
+add_subdirectory(examples)
 add_subdirectory(tests)
 
 # The generated headers, which the linter needs.

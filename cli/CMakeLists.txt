@@ -1,7 +1,8 @@
 set(daemon_sources homeportd.cc coordinator.cc daemon_notify.cc daemon_region.cc daemon_security.cc
   daemon_signals.cc)
 homeport_folder(COLD EXCEPT main.cc ${daemon_sources}
-  USES cli/admin cli/backup cli/bench cli/console cli/failover cli/messaging cli/nodes cli/upgrade)
+  USES cli/admin cli/backup cli/bench cli/console cli/failover cli/feed
+       cli/messaging cli/nodes cli/upgrade)
 homeport_program(homeport main.cc USES cli)
 
 # homeportd-planted links the same main function.

@@ -30,6 +30,7 @@
 #include "core/version.h"
 #include "daemon/region/region_directory.h"
 #include "quorum_queue/server/replica_server.h"
+#include "router/front/edge_host.h"
 #include "router/front/gateway_host.h"
 
 namespace homeport::cli {
@@ -126,6 +127,8 @@ Result<std::unique_ptr<ReplicaHost>> ReplicaHost::Start(const core::ClusterConfi
   RETURN_IF_ERROR(FormatIfNew(options, standing, daemon.is_new));
   options.log.log_bytes_max = config.replica_log_bytes_max;
   options.log.segment_bytes = config.segment_bytes;
+  // A cluster of one region trims nothing.
+  if (config.regions.size() > 1) options.log.segment_age_max = config.messaging.SegmentAgeMax();
   options.replica.needs_admission = !daemon.alone;
   options.registry = std::make_shared<prometheus::Registry>();
   ASSIGN_OR_RETURN(options.security,
@@ -250,14 +253,16 @@ Status CheckOptions(const DaemonOptions& options, const core::ClusterConfig& con
     return Status::BadRequest(
         fmt::format("--region {}: {} has no such region", options.region, config.file));
   }
-  const bool is_gateway = options.role == "gateway";
+
   for (const auto& [flag, value] :
        {std::pair{"--gateway", &options.gateway}, std::pair{"--api", &options.api},
         std::pair{"--http", &options.http}}) {
+    const bool is_gateway =
+        options.role == "gateway" || (options.role == "edge" && value != &options.gateway);
     if (value->empty() != is_gateway) continue;
     return Status::BadRequest(
         is_gateway
-            ? fmt::format("--role gateway also needs a listen address in {}", flag)
+            ? fmt::format("--role {} also needs a listen address in {}", options.role, flag)
             : fmt::format("{} is for --role gateway; other roles listen on the addresses in {}",
                           flag, config.file));
   }
@@ -305,9 +310,11 @@ Status SecureProcess(const DaemonOptions& options, const core::ClusterConfig& co
   core::ProcessInfo process{core::ParseRole(options.role).value_or(core::Role::kNode),
                             region != nullptr ? region->DirectoryName() : "",
                             static_cast<uint8_t>(options.node)};
-  if (options.role == "gateway") {
+  if (options.role == "gateway" || options.role == "edge") {
+    process.role = core::Role::kGateway;
     process.region = options.region;
     process.listens = {options.gateway, options.api, options.http};
+    std::erase(process.listens, "");
   }
   ASSIGN_OR_RETURN(core::Security security, OpenSecurity(config, std::move(process)));
   core::SetProcessSecurity(std::move(security));
@@ -342,6 +349,8 @@ Status Serve(DaemonOptions options, bool* is_removed) {
   DaemonSignals signals;  // before any other thread: they inherit what is blocked
   ASSIGN_OR_RETURN(core::ClusterConfig config, core::LoadClusterConfig(options.config));
   if (!options.process.empty()) RETURN_IF_ERROR(ChooseProcess(config, &options, is_removed));
+  if (options.role == "edge" && options.region.empty())
+    options.region = config.regions.front().name;
   PublishVersion(config);
   const ServiceNotifier notifier;
   const bool is_coordinator = options.role == "coordinator";
@@ -359,6 +368,10 @@ Status Serve(DaemonOptions options, bool* is_removed) {
                                                          options.api, options.http}));
     host->Run(signals.stop());
     return {};
+  }
+  if (options.role == "edge") {
+    return router::ServeEdge(context, {config, region.name, "", options.api, options.http},
+                             signals.stop());
   }
   if (options.role == "node") {
     return ServeRegion(context, config, region.incarnation, static_cast<uint8_t>(options.node),
@@ -392,17 +405,20 @@ int Run(int argc, char** argv) {
       app.add_option("--role", options.role,
                      "What to run: `all` (a region's daemon and its replicas; the default),\n"
                      "`region` (only the daemon), `node` (one of a region's nodes), `replica`\n"
-                     "(one replica), `gateway` (a stateless gateway) or `coordinator` (the\n"
+                     "(one replica), `gateway` (a stateless gateway), `edge` (a relay near\n"
+                     "users, far from the regions) or `coordinator` (the\n"
                      "embedded coordination store, or with --region that region's store)")
-          ->check(flags::IsMember({"all", "region", "node", "replica", "gateway", "coordinator"}));
+          ->check(flags::IsMember(
+              {"all", "region", "node", "replica", "gateway", "edge", "coordinator"}));
   app.add_option("--node", options.node, "With --role node, the node's number");
   app.add_option("--gateway", options.gateway,
                  "With --role gateway, the endpoint for ZeroMQ clients")
       ->type_name("ENDPOINT");
   app.add_option("--api", options.api,
-                 "With --role gateway, the address for HTTP and WebSocket clients")
+                 "With --role gateway or edge, the address for HTTP and WebSocket clients")
       ->type_name("HOST:PORT");
-  app.add_option("--http", options.http, "With --role gateway, the address that serves /metrics")
+  app.add_option("--http", options.http,
+                 "With --role gateway or edge, the address that serves /metrics")
       ->type_name("HOST:PORT");
   app.add_option("--replica", options.replica,
                  "With --role replica, the replica's number. Group 1 has replicas 1 to\n"

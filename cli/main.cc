@@ -60,11 +60,11 @@ int Run(int argc, char** argv) {
   CommandLine line;
   AddGlobals(line);
   for (auto* add :
-       {AddUp,      AddStatus,   AddUser,    AddContact, AddDevice, AddGroup,       AddSend,
-        AddSync,    AddRecord,   AddName,    AddId,      AddRegion, AddNode,        AddZone,
-        AddHistory, AddConflict, AddChat,    AddImport,  AddVerify, AddQueue,       AddCoordination,
-        AddCert,    AddToken,    AddAudit,   AddBench,   AddDemo,   AddClusterPlan, AddHost,
-        AddConfig,  AddBackup,   AddUpgrade, AddConsole}) {
+       {AddUp,          AddStatus,       AddUser,    AddContact,  AddDevice,  AddGroup,  AddSend,
+        AddSync,        AddConversation, AddFeed,    AddRecord,   AddName,    AddId,     AddRegion,
+        AddNode,        AddZone,         AddHistory, AddConflict, AddChat,    AddImport, AddVerify,
+        AddQueue,       AddCoordination, AddCert,    AddToken,    AddAudit,   AddBench,  AddDemo,
+        AddClusterPlan, AddHost,         AddConfig,  AddBackup,   AddUpgrade, AddConsole}) {
     add(line);
   }
   line.app.footer(

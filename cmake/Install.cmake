@@ -96,7 +96,7 @@ install(TARGETS ${client_targets}
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/homeport)
 install(EXPORT HomeportClientTargets NAMESPACE Homeport:: DESTINATION ${package_dir}
   COMPONENT client)
-set(client_headers router/client/client.h router/client/session.h)
+set(client_headers router/client/client.h router/client/session.h router/client/asio_client.h)
 install(CODE "
   include(\"${CMAKE_SOURCE_DIR}/packaging/install_headers.cmake\")
   set(includes \"${CMAKE_INSTALL_INCLUDEDIR}/homeport\")

@@ -94,6 +94,7 @@ ClusterConfig BaseOf(const ClusterConfig& original, const Manifest& backup,
   ClusterConfig base = original;
   base.file = dir + '/' + kConfigName;
   base.restored_from = original.cluster;
+  base.messaging.format = core::kChatFormat;
   while (!base.regions.empty()) core::RemoveRegion(base.regions.front().incarnation, &base);
   base.paths.clear();
   base.coordination = {};

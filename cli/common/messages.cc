@@ -23,6 +23,9 @@ std::string TextOf(const SyncedMessage& message) {
   if (message.is_recall) return fmt::format("recalls message {}", message.id.value());
   if (message.recalled) return "(recalled)";
   if (message.expired) return "(no longer kept)";
+  if (message.is_edit)
+    return fmt::format("edits message {}: {}", message.id.value(), Printable(message.body));
+  if (message.revision != core::Stamp()) return Printable(message.body) + " (edited)";
   if (message.event.kind == core::GroupEventKind::kNone) return Printable(message.body);
   return fmt::format("* {} {}{}", EventName(message.event.kind), Printable(message.subject_name),
                      Printable(message.event.text));
@@ -56,6 +59,7 @@ Json ToJson(const SyncedMessage& message) {
   if (message.recalled) json["recalled"] = true;
   if (message.is_recall) json["recall"] = true;
   if (message.expired) json["expired"] = true;
+  router::PutContent(&json, message);
   return json;
 }
 
@@ -86,6 +90,7 @@ Result<router::SyncResult> ReadAll(router::Client& client, core::Uin user,
     std::move(page.conversations.begin(), page.conversations.end(),
               std::back_inserter(all.conversations));
     std::move(page.messages.begin(), page.messages.end(), std::back_inserter(all.messages));
+    std::ranges::move(page.memberships, std::back_inserter(all.memberships));
   }
   return all;
 }

@@ -71,6 +71,10 @@ void AddRegionRemove(CommandLine& line, flags::App* region);
 void AddBackup(CommandLine& line);
 void AddUpgrade(CommandLine& line);
 void AddConsole(CommandLine& line);
+void AddConversation(CommandLine& line);
+void AddUserData(CommandLine& line, flags::App* user);  // groups, presence and export
+void AddDelete(CommandLine& line, flags::App* noun, core::AccountKind kind);
+void AddFeed(CommandLine& line);
 void AddDemo(CommandLine& line);
 
 }  // namespace homeport::cli

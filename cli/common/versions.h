@@ -12,7 +12,9 @@
 namespace homeport::cli {
 
 // The newest format that this program writes. See docs/formats.md.
-inline constexpr int kFormatVersion = 5;
+inline constexpr int kFormatVersion = core::kChatFormat;
+// The format that adds removed regions and the published membership.
+inline constexpr int kMembershipFormat = 5;
 // Beside cluster.toml. It holds the format with which the cluster was created, from version 5 on.
 inline constexpr const char* kFormatFile = "FORMAT";
 

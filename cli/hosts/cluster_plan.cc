@@ -61,6 +61,7 @@ Result<ClusterConfig> PlanOrKeep(const ClusterOptions& options) {
   RETURN_IF_ERROR(CheckUnused(dir));
   base.shards = topology.shards.value_or(base.shards);
   base.messaging.pack_entries = true;
+  base.messaging.format = core::kChatFormat;
   base.messaging.handles.born_in = static_cast<uint16_t>(topology.regions.size());
   ASSIGN_OR_RETURN(const ClusterConfig config, LayOutCluster(base, topology, core::Incarnation(1)));
   RETURN_IF_ERROR(

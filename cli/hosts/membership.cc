@@ -90,7 +90,8 @@ Result<bool> PullMembership(ClusterConfig* config, int tries) {
 
 Status PublishMembership(ClusterConfig config) {
   RETURN_IF_ERROR(CheckFinalized(config, "changing the regions without a restart"));
-  RETURN_IF_ERROR(FinalizeFormat(config));  // Other operators lack the file that says so.
+  RETURN_IF_ERROR(
+      FinalizeFormat(config, kMembershipFormat));  // Other operators lack the file that says so.
   return StoreRow(config, core::kMembershipKey)
       .Change([&](const std::string& published) -> Result<std::string> {
         if (!published.empty()) {
@@ -102,27 +103,27 @@ Status PublishMembership(ClusterConfig config) {
 
 Result<int> FinalizedFormatOf(const ClusterConfig& config) {
   const Result<std::string> created_with = core::ReadFile(config.PathOf(kFormatFile));
-  if (created_with.ok() && NumberIn(*created_with) >= kFormatVersion) {
-    return NumberIn(*created_with);
-  }
-  if (config.coordination.kind == core::CoordinationKind::kNone) return 0;
+  if (config.messaging.format >= core::kChatFormat) return kFormatVersion;
+  const int first = created_with.ok() ? NumberIn(*created_with) : 0;
+  if (first >= kFormatVersion || config.coordination.kind == core::CoordinationKind::kNone)
+    return first;
   ASSIGN_OR_RETURN(const coordination::Row row, StoreRow(config, kFormatKey).Read());
-  return NumberIn(row.value);
+  return std::max(first, NumberIn(row.value));
 }
 
-Status FinalizeFormat(const ClusterConfig& config) {
-  return StoreRow(config, kFormatKey).Change([](const std::string& before) -> Result<std::string> {
-    return std::to_string(std::max(NumberIn(before), kFormatVersion));
+Status FinalizeFormat(const ClusterConfig& config, int format) {
+  return StoreRow(config, kFormatKey).Change([&](const std::string& before) -> Result<std::string> {
+    return std::to_string(std::max(NumberIn(before), format));
   });
 }
 
 Status CheckFinalized(const ClusterConfig& config, const std::string& what) {
   ASSIGN_OR_RETURN(const int format, FinalizedFormatOf(config));
-  if (format >= kFormatVersion) return {};
+  if (format >= kMembershipFormat) return {};
   return Status::Refused(fmt::format(
       "{} needs format {}, which an older version could not read after a rollback; run `homeport "
       "upgrade finalize` first",
-      what, kFormatVersion));
+      what, kMembershipFormat));
 }
 
 std::string NumberedName(const ClusterConfig& config, const std::string& region,

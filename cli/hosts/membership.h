@@ -18,7 +18,7 @@ Status PublishMembership(ClusterConfig config);
 // Returns the newest format that the cluster may use, or 0 if it was never finalized.
 Result<int> FinalizedFormatOf(const ClusterConfig& config);
 // Records that every process has this program's formats, which rules out a rollback.
-Status FinalizeFormat(const ClusterConfig& config);
+Status FinalizeFormat(const ClusterConfig& config, int format);
 // Returns kRefused, naming `what`, unless the cluster may use this program's formats.
 Status CheckFinalized(const ClusterConfig& config, const std::string& what);
 

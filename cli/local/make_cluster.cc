@@ -160,6 +160,7 @@ ClusterConfig ConfigFor(const MakeClusterOptions& options, int* next_port) {
   config.data = options.data;
   config.segment_bytes = kSegmentBytes;
   config.messaging.pack_entries = true;
+  config.messaging.format = core::kChatFormat;
   for (const std::string& name : options.regions) {
     const core::Incarnation number(static_cast<uint16_t>(config.regions.size() + 1));
     config.regions.push_back(NewRegion(name, number, options.groups, &port));

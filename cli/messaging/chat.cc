@@ -156,7 +156,7 @@ class Chat {
     for (const router::SyncedMessage& message : page.messages) {
       // It comes back to all devices. A recall of it is news.
       const bool is_typed = message.sender == self_ && typed_.contains(message.client_message);
-      if (is_typed && !message.is_recall) continue;
+      if (is_typed && !message.is_recall && !message.is_edit) continue;
       if (globals_.format == Format::kJson) {
         PrintJson(ToJson(message));
       } else {

@@ -197,6 +197,7 @@ void AddGroup(CommandLine& line) {
   const Globals& globals = line.globals;
   const auto options = std::make_shared<Options>();
   flags::App* noun = line.AddNoun("group", "Manage chat groups and their members");
+  AddDelete(line, noun, core::AccountKind::kGroup);
   flags::App* create = line.Add(noun, "create", "Create a group in its home region",
                                 [&globals, options] { return Create(globals, *options); });
   create->example("homeport group create team --home sh --owner alice");

@@ -4,6 +4,8 @@
 #include <cstdio>
 #include <optional>
 
+#include <cerrno>
+#include <cstdlib>
 #include "cli/common/accounts.h"
 #include "cli/common/verbs.h"
 #include "core/messaging/values/commands.h"
@@ -18,8 +20,22 @@ struct Options {
   std::string to;
   std::string group;
   std::optional<std::string> text;
-  uint64_t id = 0;
+  std::string id = "0";
+  std::string content_type;
 };
+
+// A number may also be hexadecimal or octal, as everywhere on the command line.
+std::optional<core::ClientMessageId> ParseId(const std::string& text) {
+  char* end = nullptr;
+  errno = 0;
+  const uint64_t number = std::strtoull(text.c_str(), &end, 0);
+  const bool is_number = errno == 0 && *end == '\0' && text.find('-') == std::string::npos;
+  return is_number ? core::ClientMessageId(number) : router::ParseIdempotencyKey(text);
+}
+
+std::string CheckId(const std::string& text) {
+  return ParseId(text) ? "" : "expected a number or a UUID";
+}
 
 // All of stdin, but no more than is needed to see that it is too large.
 std::string ReadStdin() {
@@ -51,8 +67,10 @@ Result<Sent> SendOne(const Globals& globals, const Options& options) {
                                to_group ? options.group : options.to));
   const std::string body = options.text ? *options.text : ReadStdin();
   Sent sent;
-  sent.id = options.id != 0 ? core::ClientMessageId(options.id) : client.NewClientMessageId();
-  auto message = client.Send(from.uin, sent.id, to.uin, to_group, body);
+  sent.id = *ParseId(options.id);
+  if (sent.id == core::ClientMessageId()) sent.id = client.NewClientMessageId();
+  auto message =
+      client.SendMessage({from.uin, sent.id, to.uin, to_group, body, options.content_type});
   if (!message.ok()) {
     const core::Code code = message.status().code();
     if (code == core::Code::kNoQuorum || code == core::Code::kUnavailable) {
@@ -82,9 +100,18 @@ int Send(const Globals& globals, const Options& options) {
 int Recall(const Globals& globals, const Options& options) {
   const auto found = FindUser(globals, options.from);
   if (!found.ok()) return PrintError("recall", found.status());
-  const auto changed = found->client->Change(
-      core::RecallMessage{found->user.uin, core::ClientMessageId(options.id)});
+  const auto changed =
+      found->client->Change(core::RecallMessage{found->user.uin, *ParseId(options.id)});
   return PrintChanged("recall", changed, globals.format, "recalled", "it was already recalled");
+}
+
+int Edit(const Globals& globals, const Options& options) {
+  const auto found = FindUser(globals, options.from);
+  if (!found.ok()) return PrintError("edit", found.status());
+  const auto changed = found->client->Change(
+      core::EditMessage{found->user.uin, *ParseId(options.id),
+                        options.text ? *options.text : ReadStdin(), options.content_type});
+  return PrintChanged("edit", changed, globals.format, "edited", "nothing changed");
 }
 
 }  // namespace
@@ -103,7 +130,8 @@ void AddSend(CommandLine& line) {
   send->add_option("--id", options->id,
                    "The client message id. To retry without sending a duplicate, pass the\n"
                    "id that the first attempt printed")
-      ->type_name("NUMBER");
+      ->type_name("NUMBER|UUID")
+      ->check(CheckId);
   send->add_option("text", options->text,
                    "The message body (default: all of stdin, up to 64 KiB of any bytes)");
   flags::App* recall =
@@ -115,7 +143,26 @@ void AddSend(CommandLine& line) {
       ->type_name("USER");
   recall->add_option("--id", options->id, "The client message id that `send` printed")
       ->required()
-      ->type_name("NUMBER");
+      ->type_name("NUMBER|UUID")
+      ->check(CheckId);
+
+  flags::App* edit =
+      line.Add(&line.app, "edit", "Replace the body of a message that was sent",
+               [&globals = line.globals, options] { return Edit(globals, *options); });
+  edit->example("homeport edit --from alice --id 4815162342 'Hello again, Bob'");
+  edit->add_option("--from", options->from, "The sender of the message")
+      ->required()
+      ->type_name("USER");
+  edit->add_option("--id", options->id, "The client message id that `send` printed")
+      ->required()
+      ->type_name("NUMBER|UUID")
+      ->check(CheckId);
+  edit->add_option("text", options->text, "The new body (default: all of stdin)");
+  for (flags::App* verb : {send, edit}) {
+    verb->add_option("--content-type", options->content_type,
+                     "The type of the body, such as text/markdown")
+        ->type_name("TYPE");
+  }
 }
 
 }  // namespace homeport::cli

@@ -52,6 +52,7 @@ void PrintPage(const Globals& globals, const router::SyncResult& page) {
   for (const router::ConversationView& conversation : page.conversations) {
     json["conversations"].push_back(router::ConversationJson(conversation));
   }
+  router::PutMemberships(&json, page);
   PrintJson(json);
 }
 
@@ -75,7 +76,7 @@ int Sync(const Globals& globals, const Options& options) {
       continue;
     }
     const bool news = !page->messages.empty() || !page->contacts.empty() ||
-                      !page->conversations.empty() || page->account;
+                      !page->conversations.empty() || !page->memberships.empty() || page->account;
     snapshot = page->snapshot;
     if (first || news) PrintPage(globals, *page);
     first = false;

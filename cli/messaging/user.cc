@@ -97,6 +97,8 @@ void AddUser(CommandLine& line) {
       ->type_name("NAME=VALUE");
   AddMigrate(line, noun);
   AddUserRevoke(line, noun);
+  AddUserData(line, noun);
+  AddDelete(line, noun, AccountKind::kUser);
   line.Add(noun, "list", "List all users", [&globals] { return List(globals); })
       ->example("homeport user list");
 }

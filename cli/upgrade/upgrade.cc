@@ -21,8 +21,12 @@ namespace homeport::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kUpgradeCheckEvery{250};
-// The last version that does not know kFormatVersion.
-constexpr std::string_view kVersionBeforeFormat = "0.1.";
+
+// Returns the newest format that a version of the programs can read.
+int FormatOfVersion(std::string_view version) {
+  if (version.starts_with("0.1.")) return kMembershipFormat - 1;
+  return version.starts_with("0.2.") ? kMembershipFormat : kFormatVersion;
+}
 
 struct UpgradeOptions {
   UpgradeGoal goal = {std::string(core::kVersion)};
@@ -44,9 +48,9 @@ Result<UpgradePlan> MakeUpgradePlan(const Globals& globals, const ClusterConfig&
   if (std::ranges::none_of(versions, &ProcessVersion::is_up)) {
     return Status::Unavailable("no process of the cluster responds: " + versions.front().why_not);
   }
-  if (options.goal.version.starts_with(kVersionBeforeFormat)) {
+  if (const int readable = FormatOfVersion(options.goal.version); readable < kFormatVersion) {
     ASSIGN_OR_RETURN(const int format, FinalizedFormatOf(config));
-    if (format >= kFormatVersion) {
+    if (format > readable) {
       return Status::Refused(fmt::format(
           "the cluster was finalized at format {}, which version {} cannot read, so it cannot be "
           "rolled back",
@@ -235,7 +239,12 @@ Status FinalizeUpgrade(const Globals& globals, const UpgradeOptions&) {
         "{} {}; every process must run version {} first", one.process.Name(),
         one.is_up ? "runs version " + Printable(one.version) : "is down", core::kVersion));
   }
-  RETURN_IF_ERROR(FinalizeFormat(config));
+  RETURN_IF_ERROR(FinalizeFormat(config, kFormatVersion));
+  for (const core::RegionConfig& region : config.regions) {
+    if (failovers.IsDead(region.incarnation) || config.messaging.format >= core::kChatFormat)
+      continue;
+    RETURN_IF_ERROR(cluster.client->EnableFormat(region.name, kFormatVersion).status());
+  }
   const bool has_changed = before < kFormatVersion;
   if (has_changed) {
     Journal(cluster.client.get(), "upgrade finalize", fmt::format("format {}", kFormatVersion))

@@ -214,6 +214,16 @@ struct MessagingKey {
   int64_t (*get)(const MessagingOptions&);
   void (*set)(MessagingOptions*, int64_t);
 };
+template <std::chrono::milliseconds MessagingOptions::*field>
+constexpr MessagingKey SecondsKey(std::string_view key, int64_t min) {
+  return {
+      key,
+      min,
+      int64_t{kRetentionHoursMax} * 3600,
+      "seconds",
+      [](const MessagingOptions& options) -> int64_t { return (options.*field).count() / 1000; },
+      [](MessagingOptions* options, int64_t n) { options->*field = std::chrono::seconds(n); }};
+}
 constexpr MessagingKey kMessagingKeys[] = {
     {"inbox_retention_hours", 0, kRetentionHoursMax, "hours",
      [](const MessagingOptions& options) -> int64_t {
@@ -258,6 +268,9 @@ constexpr MessagingKey kMessagingKeys[] = {
      [](MessagingOptions* options, int64_t n) {
        options->group_members_max = static_cast<uint64_t>(n);
      }},
+    SecondsKey<&MessagingOptions::edit_within>("edit_seconds", 0),
+    SecondsKey<&MessagingOptions::feed_retention>("feed_retention_seconds", 0),
+    SecondsKey<&MessagingOptions::erase_within>("erase_seconds", 1),
 };
 
 void ReadMessaging(TableReader* reader, MessagingOptions* options) {
@@ -266,6 +279,11 @@ void ReadMessaging(TableReader* reader, MessagingOptions* options) {
     key.set(options, reader->Integer(
                          key.key, key.min, key.max,
                          fmt::format("a number of {} from {} to {}", key.unit, key.min, key.max)));
+  }
+  if (reader->Has("keep_history")) options->keeps_history = reader->Flag("keep_history");
+  if (reader->Has("format")) {
+    options->format =
+        static_cast<uint32_t>(reader->Integer("format", kChatFormat - 1, kChatFormat, "5 or 6"));
   }
   if (reader->Has("entries")) {
     options->pack_entries = reader->Text("entries", "\"plain\" or \"zstd\"", IsEntries) == "zstd";
@@ -278,6 +296,8 @@ std::string FormatMessaging(const MessagingOptions& options) {
     if (key.get(options) == key.get({})) continue;
     text += fmt::format("{} = {}\n", key.key, key.get(options));
   }
+  if (options.keeps_history) text += "keep_history = true\n";
+  if (options.format >= kChatFormat) text += fmt::format("format = {}\n", options.format);
   if (options.pack_entries) text += "entries = \"zstd\"\n";
   return text;
 }

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 
+#include <algorithm>
 #include "core/config/name_rules.h"
 #include "core/ids.h"
 
@@ -24,6 +25,9 @@ struct HandleOptions {
   // After so long who reserved a name is asked whether it is still claimed.
   std::chrono::milliseconds claim_lease = std::chrono::seconds(60);
 };
+
+// The format that adds edits, content types, deletion and the change feed. See docs/formats.md.
+inline constexpr uint32_t kChatFormat = 6;
 
 struct MessagingOptions {
   // An inbox item is kept at least so long, whoever has it.
@@ -48,6 +52,22 @@ struct MessagingOptions {
   // cannot read them.
   bool pack_entries = false;
   HandleOptions handles = {};
+  // The format with which the cluster was created. `upgrade finalize` enables later ones.
+  uint32_t format = kChatFormat - 1;
+  bool keeps_history = false;  // Inbox items and group messages never expire.
+  std::chrono::milliseconds edit_within = std::chrono::hours(7 * 24);
+  std::chrono::milliseconds feed_retention = std::chrono::hours(24);  // 0 turns the feed off.
+  // How long the files of row stores and logs may keep data that has been deleted or trimmed.
+  std::chrono::milliseconds erase_within = std::chrono::hours(7 * 24);
+
+  // A log keeps about a dozen used segment files for reuse, and all must be gone in time.
+  std::chrono::milliseconds SegmentAgeMax() const {
+    return std::max<std::chrono::milliseconds>(erase_within / 16, std::chrono::seconds(1));
+  }
+  // Returns for how long a client message id identifies a retry.
+  std::chrono::milliseconds RetryWindow() const {
+    return std::max({device_gone_after, inbox_retention, recall_within});
+  }
 };
 
 }  // namespace homeport::core

@@ -213,6 +213,15 @@ class RocksStoreOnDisk final : public RocksStore {
     return status.ok() || came_late ? Status() : Failed("merge files of", status);
   }
 
+  Status CompactAll(std::atomic<bool>* cancel) override {
+    rocksdb::CompactRangeOptions options;
+    options.exclusive_manual_compaction = false;
+    options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+    options.canceled = cancel;
+    const rocksdb::Status status = db_->CompactRange(options, nullptr, nullptr);
+    return status.ok() ? Status() : Failed("compact", status);
+  }
+
   Status Resume() override {
     const rocksdb::Status status = db_->Resume();
     if (status.ok()) return {};

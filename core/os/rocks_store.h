@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include <atomic>
 #include "core/store/store.h"
 
 namespace homeport::core {
@@ -42,6 +43,11 @@ class RocksStore : public Store {
   virtual uint64_t RowsAbout() const = 0;
   // What compactions have yet to rewrite, about. Writes are slowed down when it is 64 GiB.
   virtual uint64_t CompactionDebtBytes() const = 0;
+  // Rewrites every file, so that none keeps a deleted row. It may be called from any thread, and
+  // returns kIo if it fails or if `cancel` is set.
+  virtual Status CompactAll(std::atomic<bool>* /*cancel*/) {
+    return Status::Io("this store cannot be compacted");
+  }
 };
 
 }  // namespace homeport::core

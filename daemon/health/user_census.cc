@@ -37,7 +37,7 @@ UserCensus::Scan UserCensus::Count() const {
     store_->Scan(prefix, core::PrefixEnd(prefix), [&](std::string_view, std::string_view value) {
       const auto row = core::DecodeRow(value);
       const auto account = row && !row->deleted ? core::DecodeAccount(row->value) : std::nullopt;
-      if (account && account->kind == core::AccountKind::kUser &&
+      if (account && !account->is_deleted && account->kind == core::AccountKind::kUser &&
           failovers.HomeNow({account->home, account->epoch}).home == home_) {
         ++users;
       }

@@ -17,6 +17,7 @@
 
 #include "core/io/clock.h"
 #include "core/io/wakeup.h"
+#include "core/messaging/views/janitor.h"
 #include "core/net/zmtp_router.h"
 #include "core/os/http.h"
 #include "core/store/buffered_store.h"
@@ -37,6 +38,7 @@
 #include "daemon/region/relay_fetcher.h"
 #include "daemon/region/shard_digester.h"
 #include "daemon/region/store_flusher.h"
+#include "daemon/upkeep/erasure_compactor.h"
 #include "quorum_queue/keeper/queue_keeper.h"
 #include "replicator/region.h"
 #include "router/front/http_front.h"
@@ -147,6 +149,7 @@ class HostLoop : public RegionHost {
   void Wait();
   void ReceiveRequests(core::Instant now);
   void TakeWork(core::Instant now);
+  void StepJanitor(core::Instant now);
   void ReceiveAnswers(core::Instant now);
   void TakeFromRelay(core::Instant now);
   void TakeFlushed(core::Instant now);
@@ -225,6 +228,10 @@ class HostLoop : public RegionHost {
   core::Duration busy_{0};  // The time spent in turns.
 
  private:
+  core::Janitor janitor_{&rows_, config_.shards, config_.messaging};
+  ErasureCompactor compactor_{&rows_, directory_.store.get(), config_.messaging.erase_within / 2};
+  core::WallMs trusted_time_{
+      0};  // The wall clock, less the delay that its faults impose on expiry.
   bool store_refuses_ = false;
   core::Status drained_;                               // The result of the last DrainRows.
   std::vector<GatewayOutput::Digest> digests_wanted_;  // These have not been begun.

@@ -156,7 +156,8 @@ Result<RegionDirectory> OpenRegionDirectory(core::Context& context,
   RETURN_IF_ERROR(core::MakeDirectories(opened.dir + "/relay"));
   ASSIGN_OR_RETURN(opened.store, core::RocksStore::Open(opened.dir + "/store"));
   ASSIGN_OR_RETURN(opened.relay, replicator::RelayLog::Open(opened.dir + "/relay", std::move(wake),
-                                                            config.segment_bytes));
+                                                            config.segment_bytes, 0,
+                                                            config.messaging.SegmentAgeMax()));
   // Last: a grant fences whoever wrote before.
   ASSIGN_OR_RETURN(opened.keeper_grant, opened.grant_store->TakeGrant());
   for (uint16_t shard = 0; shard < config.shards; ++shard) {

@@ -248,6 +248,7 @@ void HostLoop::Turn(Instant now) {
   Step(now, replicator::EndOfTurn{core::WallNow()});
   CarryOut();
   if (known_elsewhere_.IsDue()) CheckMayGoOn(now);
+  if (janitor_.NextDeadline() <= now) StepJanitor(now);
   if (const auto due = gateway_.NextDeadline(); due && *due <= now) gateway_.Tick(now, &output_);
   // What was held for a user who has arrived: nobody may ask anything for a long time.
   for (Route(now); !output_.commands.empty() || !output_.inquiries.empty(); Route(now)) {
@@ -262,7 +263,8 @@ void HostLoop::Turn(Instant now) {
 
 void HostLoop::Wait() {
   const Instant now = SteadyNow();
-  Instant until = std::min({now + kStopLookedAtEvery, next_publish_, queues_.NextDeadline()});
+  Instant until = std::min(
+      {now + kStopLookedAtEvery, next_publish_, queues_.NextDeadline(), janitor_.NextDeadline()});
   for (const auto& due : {NextDeadline(), NextWakeUp(), gateway_.NextDeadline(),
                           takeovers_->NextDeadline(), fetcher_.NextDeadline()}) {
     if (due) until = std::min(until, *due);
@@ -328,7 +330,15 @@ void HostLoop::BeginDigests() {
 }
 
 // What the gateway wants done.
+void HostLoop::StepJanitor(Instant now) {
+  replicator::News news;
+  news.inboxes = janitor_.Step(now, trusted_time_);
+  if (!news.inboxes.empty()) gateway_.OnNews(now, news, &output_);
+}
+
 void HostLoop::TakeWork(Instant now) {
+  for (const core::Uin user : output_.to_index) janitor_.Hurry(user);
+  output_.to_index.clear();
   for (replicator::Execute& command : output_.commands) Step(now, std::move(command));
   output_.commands.clear();
   digests_wanted_.insert(digests_wanted_.end(), output_.digests.begin(), output_.digests.end());
@@ -592,6 +602,8 @@ void HostLoop::Publish(Instant now) {
   figures.started = started_;
   figures.wall = core::WallNow();
   figures.status = RegionStatus();
+  trusted_time_ = figures.wall - figures.status.retention_delay;
+  compactor_.Look(figures.wall);
   EndAtCuts(core::LoadTakeovers(rows_), figures.now, &figures.status);
   figures.ready = IsReady(figures.status);
   figures.problems = view_.Problems(figures.status);

@@ -322,7 +322,7 @@ bool ReplicaServerOnDisk::MayHandle(Instant now, const ReplicaRequest& request) 
 // Before each message, so that one that is let through always fits.
 void ReplicaServerOnDisk::LookForSpace(Instant now) {
   if (!replica_.admitted()) return;  // until then it logs nothing
-  if (log_->NeedsSegment() && now >= next_space_try_) {
+  if ((log_->NeedsSegment() || log_->IsSegmentOld()) && now >= next_space_try_) {
     Status started = log_->StartSegment();
     if (started.ok()) {
       Step(now, SegmentStarted{});

@@ -43,6 +43,7 @@
 #include <deque>
 #include <set>
 
+#include "core/io/clock.h"
 #include "core/io/files.h"
 #include "core/io/log.h"
 #include "quorum_queue/storage/page_writer.h"
@@ -70,6 +71,7 @@ struct Segment {
   RecordOffsets offsets;    // of record first_record + i
   std::set<uint64_t> lost;  // numbers of records that cannot be read any more
   uint64_t end = kSegmentHeaderBytes;
+  bool may_be_reused = true;
 
   uint64_t after_last() const { return header.first_record + offsets.size(); }
 };
@@ -119,6 +121,12 @@ class SegmentLogOnDisk final : public SegmentLog {
            Room() < RecordBytes(options_.record_bytes_max, 0) + kReserveBytes;
   }
   Status StartSegment() override;
+  // A log that cannot release its segments must not collect empty ones, nor use up the spare.
+  bool IsSegmentOld() const override {
+    return options_.segment_age_max > core::Duration(0) &&
+           core::SteadyNow() - segment_begun_ >= options_.segment_age_max &&
+           segments_.size() <= 2 && pool_->HasReady(2);
+  }
   bool Fits(uint64_t bytes) const override { return RecordBytes(bytes, 0) <= Room(); }
   RecordNumber Append(std::string header, SharedBytes body, uint64_t body_checksum) override;
   void Sync() override;
@@ -156,6 +164,7 @@ class SegmentLogOnDisk final : public SegmentLog {
   uint64_t next_;
   std::deque<Segment> segments_;  // the last is written to
   std::unique_ptr<SegmentPool> pool_;
+  core::Instant segment_begun_ = core::SteadyNow();  // Or when the log was opened.
   bool spare_in_use_ = false;  // since then, until another file is ready to be the spare
   RecordNumber release_below_;
 
@@ -218,6 +227,8 @@ void SegmentLogOnDisk::OpenPages(uint64_t end, std::string_view tail_page) {
 
 Status SegmentLogOnDisk::StartSegment() {
   Sync();
+  if (IsSegmentOld()) segments_.back().may_be_reused = false;
+  segment_begun_ = core::SteadyNow();
   const bool reserve_used_up = Room() < RecordBytes(kSmallRecordBytes, 0);
   Result<SegmentFile> file = pool_->Take(false);
   if (!file.ok()) {
@@ -410,9 +421,10 @@ void SegmentLogOnDisk::Release(RecordNumber record) {
 void SegmentLogOnDisk::ReleaseSegments() {
   while (segments_.size() > 1 && segments_.front().after_last() <= release_below_.value()) {
     Segment& oldest = segments_.front();
-    pool_->Release({.file = std::move(oldest.file),
-                    .segment = oldest.header.segment,
-                    .reused = oldest.header.segment_bytes == options_.segment_bytes});
+    pool_->Release(
+        {.file = std::move(oldest.file),
+         .segment = oldest.header.segment,
+         .reused = oldest.may_be_reused && oldest.header.segment_bytes == options_.segment_bytes});
     segments_.pop_front();
   }
 }

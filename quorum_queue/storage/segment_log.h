@@ -42,6 +42,7 @@ struct SegmentLogOptions {
   // Called when a copy-on-write file system has no space to overwrite a page. It may wait, and
   // returns whether to try again. By default that is a failed write.
   std::function<bool()> on_no_space = nullptr;
+  core::Duration segment_age_max{0};  // See IsSegmentOld. With 0, no segment is ever old.
 };
 
 // What of a log cannot be read, though it was on disk.
@@ -145,6 +146,10 @@ class SegmentLog {
   // appended so far are on disk.
   virtual void Release(RecordNumber record) = 0;
   virtual uint64_t bytes() const = 0;  // on disk, in segments not released
+
+  // Returns whether the current segment has been in use for `segment_age_max`. Call StartSegment then,
+  // so that a quiet log does not keep trimmed records for ever. Such a segment's file is not reused.
+  virtual bool IsSegmentOld() const { return false; }
 };
 
 }  // namespace homeport::quorum_queue

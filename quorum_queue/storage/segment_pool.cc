@@ -119,9 +119,9 @@ void SegmentPool::Release(ReleasedSegment released) {
   wake_helper_.notify_all();
 }
 
-bool SegmentPool::HasReady() {
+bool SegmentPool::HasReady(size_t files) {
   std::lock_guard lock(mutex_);
-  return !ready_.empty();
+  return ready_.size() >= files;
 }
 
 void SegmentPool::Run() {

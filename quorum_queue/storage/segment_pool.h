@@ -77,7 +77,7 @@ class SegmentPool {
   core::Result<SegmentFile> Take(bool may_take_spare);
   // A used segment comes back; the helper renames or removes it. REQUIRES: ascending numbers.
   void Release(ReleasedSegment released);
-  bool HasReady();
+  bool HasReady(size_t files = 1);
 
  private:
   void Run();

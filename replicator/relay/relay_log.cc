@@ -83,7 +83,7 @@ class RelayLogOnDisk final : public RelayLog {
     thread_.join();
   }
 
-  Status Start();
+  Status Start(core::Duration segment_age_max);
 
   const std::vector<RelayEnd>& ends_at_open() const override { return ends_at_open_; }
   void Append(uint64_t token, StreamId stream, qq::EntryRun run) override;
@@ -149,10 +149,11 @@ class RelayLogOnDisk final : public RelayLog {
 
 // ---- start
 
-Status RelayLogOnDisk::Start() {
+Status RelayLogOnDisk::Start(core::Duration segment_age_max) {
   qq::SegmentLogOptions options;
   options.dir = dir_;
   options.segment_bytes = segment_bytes_;
+  options.segment_age_max = segment_age_max;
   options.log_bytes_max = log_bytes_max_;
   options.on_no_space = [this] {
     if (!thread_started_) return false;
@@ -281,7 +282,8 @@ bool RelayLogOnDisk::MakeRoom(uint64_t record_bytes) {
   const bool is_small = record_bytes <= kSmallRecordBytes;
   if (full_ && is_small && log_->Fits(record_bytes) && core::SteadyNow() < full_until_) return true;
   Status started;
-  if (log_->NeedsSegment() || !log_->Fits(record_bytes)) started = log_->StartSegment();
+  if (log_->NeedsSegment() || log_->IsSegmentOld() || !log_->Fits(record_bytes))
+    started = log_->StartSegment();
   const bool full = log_->NeedsSegment();
   // Not at each try: that would fill the disk further.
   if (full && !full_) core::LogWarn("relay_log_full", {{"dir", dir_}, {"why", started.message()}});
@@ -398,9 +400,10 @@ void RelayLogOnDisk::CarryOutReleases() {
 }  // namespace
 
 Result<std::unique_ptr<RelayLog>> RelayLog::Open(const std::string& dir, std::function<void()> wake,
-                                                 uint64_t segment_bytes, uint64_t log_bytes_max) {
+                                                 uint64_t segment_bytes, uint64_t log_bytes_max,
+                                                 core::Duration segment_age_max) {
   auto log = std::make_unique<RelayLogOnDisk>(dir, std::move(wake), segment_bytes, log_bytes_max);
-  RETURN_IF_ERROR(log->Start());
+  RETURN_IF_ERROR(log->Start(segment_age_max));
   return Result<std::unique_ptr<RelayLog>>(std::move(log));
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/status.h"
+#include "core/time.h"
 #include "quorum_queue/protocol/messages.h"
 #include "replicator/region.h"
 
@@ -34,7 +35,8 @@ class RelayLog {
   static core::Result<std::unique_ptr<RelayLog>> Open(const std::string& dir,
                                                       std::function<void()> wake,
                                                       uint64_t segment_bytes = 64 << 20,
-                                                      uint64_t log_bytes_max = 0);
+                                                      uint64_t log_bytes_max = 0,
+                                                      core::Duration segment_age_max = {});
   virtual ~RelayLog() = default;
 
   // Of what was there when it was opened: the end of each stream. Entries that every region had

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <functional>
 
+#include "core/messaging/model/chat_rows.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
 #include "core/messaging/query/queries.h"
@@ -71,6 +72,25 @@ Status CheckCertificate(const core::PeerIdentity& identity, const AccessRule& ru
   if (is_allowed) return {};
   return Status::Refused(
       fmt::format("a {}'s certificate does not allow this", core::RoleName(identity.role)));
+}
+
+Status UserWasDeleted() {
+  return core::Unauthenticated(core::Refusal::kRevoked, "the token's user has been deleted");
+}
+
+// Refuses a token that was issued for a deleted user whose name may now be another's.
+Status CheckNotOfEarlierAccount(const core::StoreView& store, uint16_t shards,
+                                const core::Claims& claims) {
+  const std::string key =
+      core::NameKey(core::ShardOfName(claims.subject, shards), AccountKind::kUser, claims.subject);
+  const std::optional<core::Row> binding = core::ReadRow(store, key);
+  if (binding && binding->stamp.version <= core::Version(1)) return {};  // It is the first.
+  const core::RetiredName retired = core::FindRetiredName(store, key);
+  if (retired.accounts > 0 && SecondOf(claims.issued_at) <= SecondOf(core::WallMs(retired.last_ms)))
+    return UserWasDeleted();
+  if (!binding || binding->stamp.version.value() <= retired.accounts + 1) return {};
+  return Status::Unavailable(
+      "this region does not know yet when the name's earlier user was deleted; try again");
 }
 
 std::string HolderOf(const core::Claims& claims) {
@@ -193,6 +213,10 @@ Status Authorizer::CheckToken(core::Instant now, const core::Claims& claims, con
           core::RevocationKey(claims.device)) {
     return Status::Refused("the token of a device can revoke only that device");
   }
+  if (claims.device != none &&
+      std::get_if<core::DeleteUser>(std::get_if<core::ChangeCommand>(&request)) != nullptr) {
+    return Status::Refused("the token of a device cannot delete its user");
+  }
   // Every other read waits until the rows are there, and so until the revocations are.
   if (!has_all_rows && std::holds_alternative<ReadRecordRequest>(request)) {
     return Status::Unavailable("this region has not read all revocations yet; try again");
@@ -222,6 +246,7 @@ core::Result<Uin> Authorizer::UserOf(const core::Claims& claims, Uin hint) const
         "the token's \"sub\" is the name of one user and the uin of another; set auth.subject");
   }
   if (as_uin != Uin()) return as_uin;
+  RETURN_IF_ERROR(CheckNotOfEarlierAccount(store_, config_.shards, claims));
   if (named || hint == Uin()) return named.value_or(Uin());
   // A name's row comes from another region, so a new user's home may have the account first.
   std::optional<core::AccountInfo> account = core::FindAccount(store_, config_.shards, hint);
@@ -272,6 +297,7 @@ std::optional<int64_t> Authorizer::RevokedThrough(Uin user, core::DeviceNumber d
 Status Authorizer::Recheck(const core::TokenLease& lease) const {
   if (TimeLeft(lease) <= core::Duration(0)) return core::TokenExpired();
   if (lease.user == Uin()) return {};
+  if (core::IsDeleted(store_, config_.shards, lease.user)) return UserWasDeleted();
   std::optional<int64_t> through = RevokedThrough(lease.user, {});
   if (lease.device != core::DeviceNumber()) {
     through = std::max(through, RevokedThrough(lease.user, lease.device));

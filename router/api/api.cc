@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "core/messaging/values/revocation.h"
+#include "router/api/chat_routes.h"
 #include "router/wire/account_names.h"
 
 namespace homeport::router {
 
-using core::ClientMessageId;
 using core::Duration;
 using core::Result;
 using core::Status;
@@ -21,7 +21,9 @@ using core::Uin;
 
 namespace {
 
-constexpr uint32_t kWaitMsMax = 300'000;
+std::optional<core::Stamp> TakeExpected(ApiArgs& args) {
+  return args.Has("expects") ? std::optional(args.TakePlace("expects")) : std::nullopt;
+}
 
 Uin TakeUin(ApiArgs& args, std::string_view key) {
   return Uin(args.TakeId(key));
@@ -53,13 +55,19 @@ RequestBody ReadCreateAccount(ApiArgs& args) {
   return core::CreateAccount{TakeUin(args, "uin"), args.TakeKind("kind"), TakeName(args)};
 }
 // The same without a uin.
-NewAccount ReadNewAccount(ApiArgs& args) {
+NewAccount ReadNewAccount(ApiArgs& args, bool needs_owner) {
   NewAccount account;
-  account.kind = args.TakeKind("kind");
+  account.kind = needs_owner ? core::AccountKind::kGroup : args.TakeKind("kind");
+  if (needs_owner || (account.kind == core::AccountKind::kGroup && args.Has("owner"))) {
+    account.owner = TakeUin(args, "owner");
+    account.title = args.TakeBytesIfAny("title", "title_base64");
+    if (core::BirthIncarnation(account.owner) == core::Incarnation())
+      args.Fail("owner is not a valid uin");
+  }
   account.name = TakeName(args);
   account.home_region = args.TakeText("home", "");
   account.handle = args.TakeText("handle", "");
-  account.once = ClientMessageId(args.TakeId("client_message_id", 0));
+  account.once = args.TakeKey("client_message_id", 0);
   return account;
 }
 RequestBody ReadResolve(ApiArgs& args) {
@@ -71,11 +79,12 @@ RequestBody ReadShow(ApiArgs& args) {
 RequestBody ReadSend(ApiArgs& args) {
   core::SendMessage send;
   send.from = TakeUin(args, "from");
-  send.client_message = ClientMessageId(args.TakeId("client_message_id"));
+  send.client_message = args.TakeKey("client_message_id");
   send.to_group = args.Has("group");
   if (send.to_group && args.Has("to")) args.Fail("name the recipient with one of to and group");
   send.to = TakeUin(args, send.to_group ? "group" : "to");
   send.body = args.TakeBytes("text", "base64", core::kBodyBytesMax);
+  send.content_type = args.TakeText("content_type", "");
   return send;
 }
 RequestBody ReadSync(ApiArgs& args) {
@@ -97,7 +106,7 @@ RequestBody ReadNews(ApiArgs& args) {
 }
 RequestBody ReadSequenced(ApiArgs& args) {
   return AwaitSequencedRequest{TakeUin(args, "group"), TakeUin(args, "sender"),
-                               ClientMessageId(args.TakeId("client_message_id")),
+                               args.TakeKey("client_message_id"),
                                args.TakeNumber("wait_ms", kWaitMsMax)};
 }
 RequestBody ReadJoin(ApiArgs& args) {
@@ -121,8 +130,8 @@ RequestBody ReadSetProfile(ApiArgs& args) {
   return core::ChangeCommand(core::SetProfile{TakeUin(args, "user"), args.TakeFields("profile")});
 }
 RequestBody ReadRecall(ApiArgs& args) {
-  return core::ChangeCommand(core::RecallMessage{
-      TakeUin(args, "from"), ClientMessageId(args.TakeId("client_message_id"))});
+  return core::ChangeCommand(
+      core::RecallMessage{TakeUin(args, "from"), args.TakeKey("client_message_id")});
 }
 RequestBody ReadAskContact(ApiArgs& args) {
   return core::ChangeCommand(core::AskContact{TakeUin(args, "user"), TakeUin(args, "peer"),
@@ -172,13 +181,20 @@ RequestBody ReadRecords(ApiArgs& args) {
   return records;
 }
 RequestBody ReadPutRecord(ApiArgs& args) {
-  return core::ChangeCommand(core::PutRecord{
-      TakeUin(args, "user"), args.TakeText("table"), args.TakeBytes("key", "key_base64"),
-      args.TakeBytes("value", "base64", core::kRecordBytesMax)});
+  return core::ChangeCommand(
+      core::PutRecord{TakeUin(args, "user"),
+                      args.TakeText("table"),
+                      args.TakeBytes("key", "key_base64"),
+                      args.TakeBytes("value", "base64", core::kRecordBytesMax),
+                      {},
+                      TakeExpected(args)});
 }
 RequestBody ReadDeleteRecord(ApiArgs& args) {
-  return core::ChangeCommand(core::DeleteRecord{TakeUin(args, "user"), args.TakeText("table"),
-                                                args.TakeBytes("key", "key_base64")});
+  return core::ChangeCommand(core::DeleteRecord{TakeUin(args, "user"),
+                                                args.TakeText("table"),
+                                                args.TakeBytes("key", "key_base64"),
+                                                {},
+                                                TakeExpected(args)});
 }
 RequestBody ReadMarkRead(ApiArgs& args) {
   return core::ChangeCommand(
@@ -244,6 +260,18 @@ constexpr std::array kRoutes = std::to_array<ApiRoute>({
     {"leave", "POST", "/v1/groups/{group}/leave", ReadLeave},
     {"members", "GET", "/v1/groups/{group}/members", ReadMembers},
     {"sequenced", "POST", "/v1/groups/{group}/sequenced", ReadSequenced},
+    {"conversations", "GET", "/v1/users/{user}/conversations", ReadConversations},
+    {"messages", "GET", "/v1/users/{user}/conversations/{with}/messages", ReadHistory},
+    {"groups", "GET", "/v1/users/{user}/groups", ReadGroups},
+    {"edit", "POST", "/v1/edit", ReadEdit},
+    {"get_record", "GET", "/v1/users/{user}/records/{table}/{key}", ReadGetRecord},
+    {"typing", "POST", "/v1/typing", ReadTyping},
+    {"signals", "GET", "/v1/users/{user}/conversations/{with}/signals", ReadSignals},
+    {"presence", "GET", "/v1/users/{user}/presence", ReadPresence},
+    {"delete_user", "DELETE", "/v1/users/{user}", ReadDeleteUser},
+    {"delete_group", "DELETE", "/v1/groups/{group}", ReadDeleteGroup},
+    {"export", "GET", "/v1/users/{user}/export", ReadExport},
+    {"feed", "GET", "/v1/feed", ReadFeed},
 });
 
 // ---- paths
@@ -301,7 +329,7 @@ bool Matches(std::string_view pattern, std::string_view path,
 template <class Request>
 void TakeOnce(ApiArgs& args, Request* request) {
   if constexpr (core::KeyedCommand<Request>) {
-    core::IdempotencyKeyOf(*request) = ClientMessageId(args.TakeId("client_message_id", 0));
+    core::IdempotencyKeyOf(*request) = args.TakeKey("client_message_id", 0);
   }
 }
 void TakeOnce(ApiArgs& args, core::ChangeCommand* change) {
@@ -359,8 +387,8 @@ std::variant<RequestBody, ApiError, NewAccount> ReadApiRequest(std::string_view 
     }
     auto args = ArgsOf(values, query, body);
     if (!args.ok()) return ApiError{400, args.status(), ""};
-    if (route.read == ReadCreateAccount && !args->Has("uin")) {
-      NewAccount account = ReadNewAccount(*args);
+    if ((route.read == ReadCreateAccount || route.read == ReadCreateGroup) && !args->Has("uin")) {
+      NewAccount account = ReadNewAccount(*args, route.read == ReadCreateGroup);
       if (Status bad = args->Finish(); !bad.ok()) return ApiError{400, bad, ""};
       return account;
     }
@@ -383,6 +411,16 @@ Result<RequestBody> ReadApiCall(std::string_view name, nlohmann::json args) {
   }
   if (!args.is_object()) return Status::BadRequest(fmt::format("{} must be a JSON object", name));
   return Read(*route, ApiArgs(std::move(args)));
+}
+
+std::optional<Result<NewAccount>> ReadCreationCall(std::string_view name,
+                                                   const nlohmann::json& args) {
+  if ((name != "create" && name != "create_group") || !args.is_object() || args.contains("uin"))
+    return std::nullopt;
+  ApiArgs reader(args);
+  NewAccount account = ReadNewAccount(reader, name == "create_group");
+  const Status read = reader.Finish();
+  return read.ok() ? Result<NewAccount>(std::move(account)) : read;
 }
 
 Duration WaitOf(const RequestBody& request) {

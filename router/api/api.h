@@ -46,6 +46,9 @@ std::variant<RequestBody, ApiError, NewAccount> ReadApiRequest(std::string_view 
                                                                std::string_view body);
 // The same by a route's name and its arguments, an object.
 core::Result<RequestBody> ReadApiCall(std::string_view name, nlohmann::json args);
+// Returns nullopt unless the call creates an account without naming its uin.
+std::optional<core::Result<NewAccount>> ReadCreationCall(std::string_view name,
+                                                         const nlohmann::json& args);
 
 // How long the gateway may hold its answer; 0: it does not.
 core::Duration WaitOf(const RequestBody& request);

@@ -7,6 +7,7 @@
 
 #include "core/check.h"
 #include "router/api/api.h"
+#include "router/api/chat_json.h"
 #include "router/api/view_json.h"
 #include "router/api/view_names.h"
 
@@ -51,19 +52,6 @@ Json Show(const ClusterConfig&, const UinAnswer& answer) {
 Json Show(const ClusterConfig&, const ChangedAnswer& answer) {
   return {{"changed", answer.changed}};
 }
-Json AccountJson(const ClusterConfig& config, const AccountView& account) {
-  Json json;
-  json["uin"] = Id(account.uin);
-  const bool is_group = account.kind == core::AccountKind::kGroup;
-  json["kind"] = is_group ? "group" : "user";
-  PutBytes(&json, "name", "name_base64", account.name);
-  json["home"] = RegionName(config, account.home);
-  json["epoch"] = Epoch(account.epoch);
-  json["created_at"] = core::FormatTime(account.created_at_ms);
-  if (is_group) json["members"] = account.members;
-  PutAccountDetails(&json, account);
-  return json;
-}
 Json Show(const ClusterConfig& config, const ResolvedAnswer& answer) {
   Json json = {{"account", nullptr}, {"bound", nullptr}};
   if (answer.account) json["account"] = AccountJson(config, *answer.account);
@@ -88,49 +76,6 @@ Json Show(const ClusterConfig&, const MembersAnswer& answer) {
   for (const core::Uin member : answer.members) members.push_back(Id(member));
   Json json = {{"members", std::move(members)}, {"next", nullptr}};
   if (answer.next != core::Uin()) json["next"] = Id(answer.next);
-  return json;
-}
-Json MessageJson(const SyncedMessage& message) {
-  Json json;
-  json["id"] = Id(message.id);
-  json["sender"] = Id(message.sender);
-  PutBytes(&json, "sender_name", "sender_name_base64", message.sender_name);
-  json["group"] = nullptr;
-  json["seq"] = message.version;
-  if (message.group != core::Uin()) {
-    json["group"] = Id(message.group);
-    PutBytes(&json, "group_name", "group_name_base64", message.group_name);
-    json["seq"] = message.group_seq;
-  }
-  if (message.to != core::Uin()) {
-    json["to"] = Id(message.to);
-    PutBytes(&json, "to_name", "to_name_base64", message.to_name);
-  }
-  if (message.client_message != core::ClientMessageId()) {
-    json["client_message_id"] = Id(message.client_message);
-  }
-  PutPlaces(&json, message);
-  json["sent_at"] = core::FormatTime(message.sent_at_ms);
-  PutBytes(&json, "text", "base64", message.body);
-  if (message.event.kind != core::GroupEventKind::kNone) {
-    json["event"] = EventName(message.event.kind);
-    json["subject"] = Id(message.event.subject);
-    PutBytes(&json, "subject_name", "subject_name_base64", message.subject_name);
-    PutBytes(&json, "title", "title_base64", message.event.text);
-  }
-  if (message.recalled) json["recalled"] = true;
-  if (message.is_recall) json["recall"] = true;
-  if (message.expired) json["expired"] = true;
-  return json;
-}
-Json ContactJson(const ContactView& contact) {
-  Json json = {{"peer", Id(contact.peer)}};
-  PutBytes(&json, "peer_name", "peer_name_base64", contact.peer_name);
-  json["relation"] = RelationName(contact.relation);
-  json["blocked"] = contact.blocked;
-  PutBytes(&json, "remark", "remark_base64", contact.remark);
-  PutBytes(&json, "text", "base64", contact.text);
-  json["changed_at"] = core::FormatTime(contact.changed_at_ms);
   return json;
 }
 Json DeviceJson(const core::SyncDevice& device) {
@@ -163,6 +108,7 @@ Json Show(const ClusterConfig& config, const SyncResult& page) {
   for (const SyncedMessage& message : page.messages) {
     json["messages"].push_back(MessageJson(message));
   }
+  PutMemberships(&json, page);
   return json;
 }
 Json Show(const ClusterConfig&, const core::RecordsPage& page) {
@@ -191,6 +137,18 @@ Json Show(const ClusterConfig&, const HandleAnswer& answer) {
 Json Show(const ClusterConfig&, const core::OwnedHandles& answer) {
   return {{"names", OwnedHandlesJson(answer)}};
 }
+Json Show(const ClusterConfig& config, const ChatResponse& response) {
+  return ChatJson(config, response);
+}
+
+Json Show(const ClusterConfig&, const core::RecordRead& read) {
+  Json json = {{"record", nullptr}, {"version", core::FormatPlace(read.version)}};
+  if (!read.record) return json;
+  PutBytes(&json["record"], "value", "base64", read.record->value);
+  json["record"]["changed_at"] = core::FormatTime(read.record->changed_at_ms);
+  return json;
+}
+
 Json Show(const ClusterConfig&, const DeviceAnswer& answer) {
   return {{"device", answer.device.value()}};
 }
@@ -283,6 +241,66 @@ Json ProblemJson(const ClusterConfig& config, const Status& status, int http_sta
     default:
       break;
   }
+  return json;
+}
+
+Json AccountJson(const ClusterConfig& config, const AccountView& account) {
+  Json json;
+  json["uin"] = Id(account.uin);
+  const bool is_group = account.kind == core::AccountKind::kGroup;
+  json["kind"] = is_group ? "group" : "user";
+  PutBytes(&json, "name", "name_base64", account.name);
+  json["home"] = RegionName(config, account.home);
+  json["epoch"] = Epoch(account.epoch);
+  json["created_at"] = core::FormatTime(account.created_at_ms);
+  if (is_group) json["members"] = account.members;
+  PutAccountDetails(&json, account);
+  return json;
+}
+
+Json MessageJson(const SyncedMessage& message) {
+  Json json;
+  json["id"] = Id(message.id);
+  json["sender"] = Id(message.sender);
+  PutBytes(&json, "sender_name", "sender_name_base64", message.sender_name);
+  json["group"] = nullptr;
+  json["seq"] = message.version;
+  if (message.group != core::Uin()) {
+    json["group"] = Id(message.group);
+    PutBytes(&json, "group_name", "group_name_base64", message.group_name);
+    json["seq"] = message.group_seq;
+  }
+  if (message.to != core::Uin()) {
+    json["to"] = Id(message.to);
+    PutBytes(&json, "to_name", "to_name_base64", message.to_name);
+  }
+  if (message.client_message != core::ClientMessageId()) {
+    json["client_message_id"] = Id(message.client_message);
+  }
+  PutPlaces(&json, message);
+  json["sent_at"] = core::FormatTime(message.sent_at_ms);
+  PutBytes(&json, "text", "base64", message.body);
+  if (message.event.kind != core::GroupEventKind::kNone) {
+    json["event"] = EventName(message.event.kind);
+    json["subject"] = Id(message.event.subject);
+    PutBytes(&json, "subject_name", "subject_name_base64", message.subject_name);
+    PutBytes(&json, "title", "title_base64", message.event.text);
+  }
+  if (message.recalled) json["recalled"] = true;
+  if (message.is_recall) json["recall"] = true;
+  if (message.expired) json["expired"] = true;
+  PutContent(&json, message);
+  return json;
+}
+
+Json ContactJson(const ContactView& contact) {
+  Json json = {{"peer", Id(contact.peer)}};
+  PutBytes(&json, "peer_name", "peer_name_base64", contact.peer_name);
+  json["relation"] = RelationName(contact.relation);
+  json["blocked"] = contact.blocked;
+  PutBytes(&json, "remark", "remark_base64", contact.remark);
+  PutBytes(&json, "text", "base64", contact.text);
+  json["changed_at"] = core::FormatTime(contact.changed_at_ms);
   return json;
 }
 

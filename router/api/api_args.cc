@@ -10,6 +10,7 @@
 #include "core/input.h"
 #include "core/text.h"
 #include "router/wire/account_names.h"
+#include "router/wire/chat.h"
 
 namespace homeport::router {
 
@@ -126,6 +127,16 @@ uint64_t ApiArgs::TakeId(std::string_view key, std::optional<uint64_t> fallback)
   const auto number = text != nullptr ? ParseNumber<uint64_t>(*text) : std::nullopt;
   if (!number) Fail(fmt::format("{} must be a string of digits, like \"281474976710657\"", key));
   return number.value_or(0);
+}
+
+core::ClientMessageId ApiArgs::TakeKey(std::string_view key, std::optional<uint64_t> fallback) {
+  const Object* value = Take(key, !fallback);
+  if (value == nullptr) return core::ClientMessageId(fallback.value_or(0));
+  const auto* text = value->get_ptr<const std::string*>();
+  const auto id = text != nullptr ? ParseIdempotencyKey(*text) : std::nullopt;
+  if (!id)
+    Fail(fmt::format("{} must be a string of digits, like \"281474976710657\", or a UUID", key));
+  return id.value_or(core::ClientMessageId());
 }
 
 uint32_t ApiArgs::TakeNumber(std::string_view key, uint32_t max, uint32_t fallback) {

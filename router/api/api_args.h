@@ -37,6 +37,8 @@ class ApiArgs {
   bool Has(std::string_view key) const { return object_.contains(key); }
   // 64 bits are a string. Without `fallback` it must be there.
   uint64_t TakeId(std::string_view key, std::optional<uint64_t> fallback = {});
+  // An idempotency key, which may also be a UUID.
+  core::ClientMessageId TakeKey(std::string_view key, std::optional<uint64_t> fallback = {});
   uint32_t TakeNumber(std::string_view key, uint32_t max, uint32_t fallback = 0);
   std::string TakeText(std::string_view key, std::optional<std::string> fallback = {});
   // Under `key` as UTF-8, or under `base64_key`; one of them.

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "router/api/api.h"
+#include "router/requests/arrivals.h"
 #include "router/wire/renumber.h"
 
 namespace homeport::router {
@@ -16,6 +17,7 @@ using core::Status;
 namespace {
 
 constexpr uint64_t kHelloNumber = 0;  // an Upstream counts from 1
+constexpr size_t kHomesRememberedMax = 200'000;
 
 const Status* MovedOf(const ResponseBody& body) {
   const auto* status = std::get_if<Status>(&body);
@@ -38,6 +40,12 @@ void ShortenWait(core::Duration left, RequestBody* request) {
 }  // namespace
 
 Forwarder::Forwarder(ForwarderOptions options) : options_(std::move(options)) {
+  if (options_.is_edge) {
+    for (const Incarnation region : options_.regions) {
+      links_.try_emplace(region, Link{Upstream(options_.own_upstream), {}, {}, false, {}, {}});
+    }
+    return;
+  }
   links_.try_emplace(options_.self, Link{Upstream(options_.own_upstream), {}, {}, true, {}, {}});
 }
 
@@ -46,7 +54,16 @@ uint64_t Forwarder::Ask(Instant now, const RequestBody& body, WhenMoved when_mov
   const uint64_t number = next_number_++;
   Request& request = requests_[number];
   request.at = options_.self;
-  if (when_moved == WhenMoved::kForward) {
+  if (options_.is_edge) {
+    const auto* show = std::get_if<ShowRequest>(&body);
+    request.subject = SubjectOfRequest(body).value_or(core::Uin());
+    request.at = FirstHopFor(show != nullptr ? show->uin : request.subject);
+    if (request.at == Incarnation()) {
+      Finish(number, Status::Unavailable("no region responds to this edge"), out);
+      return number;
+    }
+  }
+  if (when_moved == WhenMoved::kForward || options_.is_edge) {
     request.body = body;
     request.token = bearer.token;
     request.address = bearer.address;
@@ -81,7 +98,7 @@ void Forwarder::Receive(Instant now, Incarnation region, std::string_view bytes,
 
 void Forwarder::Reconnected(Instant now, Incarnation region, ForwarderOutput* out,
                             bool is_rerouted) {
-  if (region != options_.self) Greet(now, region, out);
+  if (IsRemote(region)) Greet(now, region, out);
   UpstreamOutput output;
   links_.at(region).upstream.Reconnected(now, &output, is_rerouted);
   Take(now, region, std::move(output), out);
@@ -89,7 +106,7 @@ void Forwarder::Reconnected(Instant now, Incarnation region, ForwarderOutput* ou
 
 void Forwarder::Tick(Instant now, ForwarderOutput* out) {
   for (auto& [region, link] : links_) {
-    if (region != options_.self) {
+    if (IsRemote(region)) {
       if (IsSilent(now, link)) GiveUp(now, region, out);
       if (now - link.greeted_at >= options_.greet_every) Greet(now, region, out);
     }
@@ -103,6 +120,23 @@ uint64_t Forwarder::malformed() const {
   uint64_t count = 0;
   for (const auto& [region, link] : links_) count += link.upstream.malformed();
   return count;
+}
+
+size_t Forwarder::regions_up() const {
+  return std::ranges::count_if(links_, [](const auto& link) { return link.second.is_up; });
+}
+
+// If the likely home is silent, any other region knows whether it has a successor.
+Incarnation Forwarder::FirstHopFor(core::Uin subject) {
+  const Incarnation* known = homes_.Find(subject);
+  for (const Incarnation region :
+       {known != nullptr ? *known : core::BirthIncarnation(subject), options_.self}) {
+    if (links_.contains(region) && links_.at(region).is_up) return region;
+  }
+  for (const auto& [region, link] : links_) {
+    if (link.is_up) return region;
+  }
+  return {};
 }
 
 // ---- a request's way
@@ -142,6 +176,10 @@ void Forwarder::Follow(Instant now, uint64_t number, const Status& moved, Forwar
   const Incarnation home = moved.home();
   if (request.hops_left == 0 || !options_.regions.contains(home)) return Finish(number, moved, out);
   --request.hops_left;
+  if (request.subject != core::Uin()) {
+    if (homes_.young_size() >= kHomesRememberedMax) homes_.Age();
+    homes_[request.subject] = home;
+  }
   request.known = std::max(request.known, moved.epoch());
   request.at = home;
   request.number_there = 0;
@@ -157,7 +195,10 @@ void Forwarder::Follow(Instant now, uint64_t number, const Status& moved, Forwar
 
 void Forwarder::Finish(uint64_t number, ResponseBody body, ForwarderOutput* out) {
   const Incarnation at = requests_.at(number).at;
-  const bool is_forwarded = at != options_.self && MovedOf(body) == nullptr;
+  const bool is_forwarded = IsRemote(at) && MovedOf(body) == nullptr;
+  if (const Status* moved = MovedOf(body); moved != nullptr && options_.is_edge) {
+    body = Status::Unavailable("this edge cannot reach the home region: " + moved->message());
+  }
   requests_.erase(number);
   out->answered.push_back({number, std::move(body), is_forwarded ? at : Incarnation()});
 }

@@ -21,6 +21,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/aging_map.h"
 #include "core/time.h"
 #include "router/api/upstream.h"
 #include "router/wire/wire.h"
@@ -34,6 +35,9 @@ struct ForwarderOptions {
   core::Duration greet_every = std::chrono::milliseconds(500);
   core::Duration silence_max = std::chrono::seconds(3);
   UpstreamOptions own_upstream = {};
+  // An edge is far from every region. It greets all of them from the start, sends each request
+  // straight to its likely home, and turns a last MOVED into kUnavailable.
+  bool is_edge = false;
 };
 
 enum class WhenMoved : uint8_t { kTell, kForward };
@@ -70,6 +74,7 @@ class Forwarder {
 
   size_t waiting() const { return requests_.size(); }
   uint64_t malformed() const;
+  size_t regions_up() const;
 
  private:
   struct Request {
@@ -81,6 +86,7 @@ class Forwarder {
     core::MastershipEpoch known;  // the highest that was told
     core::Incarnation at;
     uint64_t number_there = 0;  // 0: it waits for the hello
+    core::Uin subject;          // Only an edge sets it.
   };
   struct Link {
     Upstream upstream{UpstreamOptions{}};
@@ -93,6 +99,11 @@ class Forwarder {
 
   void Send(core::Instant now, uint64_t number, const RequestBody& body, const Bearer& bearer,
             ForwarderOutput* out);
+  bool IsRemote(core::Incarnation region) const {
+    return options_.is_edge || region != options_.self;
+  }
+  // Returns 0 if no region responds.
+  core::Incarnation FirstHopFor(core::Uin subject);
   void SendOn(core::Instant now, uint64_t number, ForwarderOutput* out);
   void Take(core::Instant now, core::Incarnation region, UpstreamOutput from, ForwarderOutput* out);
   void Follow(core::Instant now, uint64_t number, const core::Status& moved, ForwarderOutput* out);
@@ -106,6 +117,8 @@ class Forwarder {
   const ForwarderOptions options_;
   std::map<core::Incarnation, Link> links_;
   std::map<uint64_t, Request> requests_;
+  core::AgingMap<core::Uin, core::Incarnation>
+      homes_;  // Of accounts that have left their birth region.
   uint64_t next_number_ = 1;
 };
 

@@ -95,7 +95,9 @@ void StreamSession::OnText(Instant now, std::string_view text, StreamOutput* out
   Object args = std::move(object->begin().value());
   if (is_auth) return Authenticate(now, id, args, out);
   if (name == "subscribe") return Subscribe(now, id, std::move(args), out);
-  auto request = ReadApiCall(name, std::move(args));
+  auto creation = ReadCreationCall(name, args);
+  if (creation && !creation->ok()) return SendError(id, creation->status(), out);
+  core::Result<RequestBody> request = creation ? RequestBody() : ReadApiCall(name, std::move(args));
   if (!request.ok()) return SendError(id, request.status(), out);
   if (pending_.size() >= options_.unanswered_max) {
     return SendError(
@@ -110,6 +112,7 @@ void StreamSession::OnText(Instant now, std::string_view text, StreamOutput* out
   if (const auto* records = std::get_if<RecordsRequest>(&*request)) pending.records = *records;
   const uint64_t token = next_token_++;
   pending_.emplace(token, std::move(pending));
+  if (creation) return out->creations.push_back({token, std::move(**creation)});
   out->asks.push_back({token, std::move(*request)});
 }
 

@@ -28,6 +28,7 @@
 #include "core/security/claims.h"
 #include "core/time.h"
 #include "router/requests/token_bucket.h"
+#include "router/wire/new_account.h"
 #include "router/wire/wire.h"
 
 namespace homeport::router {
@@ -53,6 +54,7 @@ struct StreamOutput {
   std::vector<uint64_t> cancels;  // tokens: their answers are not wanted any more
   std::optional<Close> close;
   std::optional<core::Status> refusal = {};  // The session itself has refused the client.
+  std::vector<std::pair<uint64_t, NewAccount>> creations = {};  // Each with a token, as in Ask.
 };
 
 inline constexpr std::chrono::seconds kAuthenticateWithin{10};

@@ -42,6 +42,24 @@ inline void PutPlaces(core::Json* json, const core::SyncMessage& message) {
   (*json)["sent"] = core::FormatPlace({message.sender_epoch, core::Version(message.id.value())});
 }
 
+// Adds the content type and the state of edits, where a message has them.
+inline void PutContent(core::Json* json, const core::SyncMessage& message) {
+  if (!message.content_type.empty()) (*json)["content_type"] = message.content_type;
+  if (message.revision == core::Stamp()) return;
+  (*json)["revision"] = core::FormatPlace(message.revision);
+  (*json)["edited_at"] = core::FormatTime(message.edited_at_ms);
+  if (message.is_edit) (*json)["edit"] = true;
+}
+
+inline void PutMemberships(core::Json* json, const SyncResult& page) {
+  for (const MembershipView& membership : page.memberships) {
+    core::Json one = {{"group", std::to_string(membership.group.value())}};
+    core::PutBytes(&one, "group_name", "group_name_base64", membership.group_name);
+    one["member"] = membership.is_member;
+    (*json)["memberships"].push_back(std::move(one));
+  }
+}
+
 inline core::Json IdOrNull(core::MessageId id) {
   if (id == core::MessageId()) return nullptr;
   return std::to_string(id.value());

@@ -38,6 +38,8 @@ void SetWait(RequestBody* body, Duration wait) {
   if (auto* records = std::get_if<RecordsRequest>(body)) records->wait_ms = wait_ms;
   if (auto* await = std::get_if<AwaitSequencedRequest>(body)) await->wait_ms = wait_ms;
   if (auto* news = std::get_if<AwaitNewsRequest>(body)) news->wait_ms = wait_ms;
+  if (auto* feed = std::get_if<FeedRequest>(body)) feed->wait_ms = wait_ms;
+  if (auto* signals = std::get_if<SignalsRequest>(body)) signals->wait_ms = wait_ms;
 }
 
 }  // namespace

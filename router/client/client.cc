@@ -115,7 +115,10 @@ class SocketLinks : public ClientLinks {
   // `socket`, if given, is connected to the region's endpoint.
   Status Add(const GatewayAddress& region, std::unique_ptr<core::DealerSocket> socket) {
     RegionLinkOptions options{region, core::WhenDown::kQueue, [this] { return NewIdentity(); }};
-    options.watch = WatchWith(&poller_);
+    options.watch = [this](core::DealerSocket& watched, core::Reconnects& reconnects) {
+      WatchWith (&poller_)(watched, reconnects);
+      descriptors_.insert(descriptors_.end(), {watched.fd(), reconnects.fd()});
+    };
     options.token = [this] { return token_ != nullptr ? *token_ : ""; };
     // Nodes that the caller names may be reachable only at those addresses.
     const auto given = std::ranges::find(given_, region.region, &GatewayAddress::region);
@@ -153,6 +156,15 @@ class SocketLinks : public ClientLinks {
     }
     poller_.Wait(Microseconds(wait));
   }
+  Duration QuietFor() override {
+    Duration quiet = poller_.Wait(0) ? Duration(0) : std::chrono::seconds(1);
+    for (const auto& [incarnation, link] : links_) {
+      if (link.link->has_nodes()) quiet = std::min(quiet, link.link->NextDeadline() - Now());
+    }
+    return quiet;
+  }
+  std::vector<int> descriptors() const override { return descriptors_; }
+
   void Receive(Calls* calls, CallsOutput* out) override {
     core::SharedBytes response;
     for (auto& [incarnation, link] : links_) {
@@ -187,6 +199,7 @@ class SocketLinks : public ClientLinks {
   core::Context context_;
   std::map<Incarnation, Link> links_;
   core::Poller poller_;
+  std::vector<int> descriptors_;
   std::shared_ptr<const std::string> token_;
 };
 
@@ -398,9 +411,12 @@ Result<ResponseBody> ClientImpl::AskAny(const Route& route, RequestBody body, In
 
 void ClientImpl::SendAsync(Uin from, ClientMessageId id, Uin to, bool to_group,
                            std::string_view body, SentCallback callback) {
-  const CallId call = calls_.Start(Now(), HomeOf(from),
-                                   core::SendMessage{from, id, to, to_group, std::string(body)},
-                                   Deadline(), &output_);
+  SendMessageAsync({from, id, to, to_group, std::string(body)}, std::move(callback));
+}
+
+void ClientImpl::SendMessageAsync(core::SendMessage message, SentCallback callback) {
+  const Route route = HomeOf(message.from);
+  const CallId call = calls_.Start(Now(), route, std::move(message), Deadline(), &output_);
   callbacks_.emplace(call, [callback = std::move(callback)](const Result<ResponseBody>& answer) {
     const Result<SentAnswer> sent = Expected<SentAnswer>(answer);
     callback(sent.ok() ? Result<MessageId>(sent->message) : sent.status());
@@ -438,6 +454,14 @@ void ClientImpl::Poll(Duration wait) {
   const Instant end = Now() + wait;
   while (Turn(end - Now()) == 0 && Now() < end) {
   }
+}
+
+Duration ClientImpl::Pump() {
+  Turn(Duration(0));
+  Duration quiet = links_->QuietFor();
+  if (const auto next = calls_.NextDeadline()) quiet = std::min(quiet, *next - Now());
+  if (!later_.empty()) quiet = std::min(quiet, later_.begin()->first - Now());
+  return std::max(quiet, Duration(0));
 }
 
 }  // namespace homeport::router

@@ -28,6 +28,7 @@
 #include "core/status.h"
 #include "core/time.h"
 #include "core/tls/tls.h"
+#include "router/wire/chat.h"
 #include "router/wire/new_account.h"
 #include "router/wire/views.h"
 
@@ -215,6 +216,70 @@ class Client {
   virtual Status Authorize(const std::string& at, const std::string& /*action*/,
                            core::Role /*role*/) {
     return JournalOf(at).status();
+  }
+
+  // ---- Conversations, signals, exports and the change feed. To edit or delete, use Change.
+  // Sends a request of router/wire/chat.h, as in Call(HistoryRequest{alice, bob}).
+  template <ChatCall Request>
+  Result<typename Request::Response> Call(const Request& request) {
+    return Await<typename Request::Response>([&](auto done) { CallAsync(request, done); });
+  }
+  template <ChatCall Request>
+  void CallAsync(const Request& request,
+                 std::function<void(const Result<typename Request::Response>&)> callback) {
+    StartChat(request, [callback = std::move(callback)](const Result<ChatResponse>& response) {
+      if (!response.ok()) return callback(response.status());
+      if (const auto* page = std::get_if<typename Request::Response>(&*response))
+        return callback(*page);
+      callback(Status::BadRequest("the gateway's response does not match the request"));
+    });
+  }
+
+  // These are Send and SendAsync for a message that may have a content type.
+  Result<MessageId> SendMessage(const core::SendMessage& message) {
+    return Await<MessageId>([&](auto done) { SendMessageAsync(message, done); });
+  }
+  virtual void SendMessageAsync(core::SendMessage /*message*/, SentCallback callback) {
+    callback(NotImplemented());
+  }
+  using SyncedCallback = std::function<void(const Result<SyncResult>&)>;
+  virtual void SyncAsync(Uin /*user*/, const std::string& /*snapshot*/, core::SyncLimits /*limits*/,
+                         core::Duration /*wait*/, core::DeviceNumber /*device*/,
+                         SyncedCallback callback) {
+    callback(NotImplemented());
+  }
+  // Lets the cluster write this format. `homeport upgrade finalize` calls it for each region.
+  virtual Result<bool> EnableFormat(const std::string& /*at*/, uint32_t /*format*/) {
+    return NotImplemented();
+  }
+
+  // ---- In place of Poll, for an event loop of your own. asio_client.h uses them.
+  // Does all that is possible without waiting. Call it again after starting a call, when a descriptor
+  // is readable, and at the latest after the time that it returns.
+  virtual core::Duration Pump() {
+    Poll(core::Duration(0));
+    return std::chrono::milliseconds(1);
+  }
+  // Pump may append to this list. The descriptors belong to the client and live as long as it does.
+  virtual std::vector<int> descriptors() const { return {}; }
+
+ protected:
+  using ChatCallback = std::function<void(const Result<ChatResponse>&)>;
+  virtual void StartChat(const ChatRequest& /*request*/, ChatCallback callback) {
+    callback(NotImplemented());
+  }
+
+ private:
+  // The newer methods are not pure, so that an application's own subclass still compiles.
+  static Status NotImplemented() {
+    return Status::BadRequest("this subclass of Client does not implement the call");
+  }
+  template <class Value, class Start>
+  Result<Value> Await(const Start& start) {
+    std::optional<Result<Value>> result;
+    start([&result](const Result<Value>& value) { result = value; });
+    while (!result) Poll(std::chrono::seconds(1));
+    return *std::move(result);
   }
 };
 

@@ -245,6 +245,43 @@ Result<bool> ClientImpl::Change(const core::ChangeCommand& command) {
   return answer.changed;
 }
 
+void ClientImpl::SyncAsync(Uin user, const std::string& snapshot, core::SyncLimits limits,
+                           Duration wait, core::DeviceNumber device, SyncedCallback callback) {
+  Route route = HomeOf(user);
+  route.hold_until = Now() + wait;
+  const SyncRequest request{user, snapshot, Narrow(limits.items_max), Narrow(limits.bytes_max),
+                            0,    device};
+  const auto done = [this, callback = std::move(callback)](Result<SyncResult> page) {
+    if (page.ok() && page->account) page->account = Named(std::move(*page->account));
+    calls_.set_token(token_);  // What the caller starts next is not part of this call.
+    callback(page);
+  };
+  Start<SyncResult>(route, request, Deadline() + wait, done);
+}
+
+void ClientImpl::StartChat(const ChatRequest& request, ChatCallback callback) {
+  const auto done = [this, callback = std::move(callback)](Result<ChatResponse> response) {
+    if (auto* page = response.ok() ? std::get_if<GroupsPage>(&*response) : nullptr) {
+      for (AccountView& group : page->groups) group = Named(std::move(group));
+    }
+    if (auto* page = response.ok() ? std::get_if<FeedPage>(&*response) : nullptr) {
+      for (FeedEvent& event : page->events) {
+        if (event.account) event.account = Named(std::move(*event.account));
+      }
+    }
+    calls_.set_token(token_);  // What the caller starts next is not part of this call.
+    callback(response);
+  };
+  const auto start = [&](const auto& one) {
+    Route route = one.subject() == Uin() ? AnyRegion() : HomeOf(one.subject());
+    Duration wait(0);
+    if constexpr (requires { one.wait_ms; }) wait = std::chrono::milliseconds(one.wait_ms);
+    if (wait > Duration(0)) route.hold_until = Now() + wait;
+    Start<ChatResponse>(route, one, Deadline() + wait, done);
+  };
+  std::visit(start, request);
+}
+
 // ---- regions
 
 Result<RegionReport> ClientImpl::ReportOf(const std::string& region) {
@@ -341,6 +378,14 @@ Result<GroupOrderResult> ClientImpl::AddQueueGroup(const std::string& region, ui
 Result<GroupOrderResult> ClientImpl::DrainQueueGroup(const std::string& region, uint32_t group) {
   ASSIGN_OR_RETURN(const GatewayAddress asked, RegionNamed(region));
   return Ask<GroupOrderResult>(Fixed(asked.incarnation), DrainQueueGroupRequest{group}, Deadline());
+}
+
+Result<bool> ClientImpl::EnableFormat(const std::string& at, uint32_t format) {
+  ASSIGN_OR_RETURN(const GatewayAddress asked, RegionNamed(at));
+  ASSIGN_OR_RETURN(
+      const ChangedAnswer answer,
+      Ask<ChangedAnswer>(Fixed(asked.incarnation), core::EnableFormat{format}, Deadline()));
+  return answer.changed;
 }
 
 }  // namespace homeport::router

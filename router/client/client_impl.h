@@ -112,8 +112,16 @@ class ClientImpl : public Client {
   size_t in_flight() const override { return callbacks_.size() + later_.size(); }
   void SetToken(std::string token) override;
   Status Authorize(const std::string& at, const std::string& action, core::Role role) override;
+  void SendMessageAsync(core::SendMessage message, SentCallback callback) override;
+  void SyncAsync(Uin user, const std::string& snapshot, core::SyncLimits limits,
+                 core::Duration wait, core::DeviceNumber device, SyncedCallback callback) override;
+  Result<bool> EnableFormat(const std::string& at, uint32_t format) override;
+  core::Duration Pump() override;
+  std::vector<int> descriptors() const override { return links_->descriptors(); }
 
  private:
+  void StartChat(const ChatRequest& request, ChatCallback callback) override;
+
   using Token = std::shared_ptr<const std::string>;
   // Runs `act` so that the calls it starts carry `token`. The steps of one operation keep the token
   // with which it began.

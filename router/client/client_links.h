@@ -27,6 +27,9 @@ class ClientLinks {
   virtual void Receive(Calls* calls, CallsOutput* out) = 0;
   // The token with which the links' own requests are sent.
   virtual void SetToken(const std::shared_ptr<const std::string>&) {}
+  // Returns for how long the links need no attention unless a descriptor becomes readable.
+  virtual core::Duration QuietFor() { return {}; }
+  virtual std::vector<int> descriptors() const { return {}; }
 };
 
 }  // namespace homeport::router

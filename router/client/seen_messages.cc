@@ -10,6 +10,10 @@ bool SeenMessages::Admit(core::SyncMessage* message) {
   if (message->expired || message->event.kind != core::GroupEventKind::kNone) return true;
   const SeenMessage one{message->sender, message->client_message, message->is_recall, message->id,
                         message->epoch.takeover};
+  if (message->is_edit) {  // Applying an edit twice does no harm.
+    if (const SeenMessage* shown = FindBefore(KeyOf(one), one.takeover)) message->id = shown->id;
+    return true;
+  }
   if (FindBefore(KeyOf(one), one.takeover) != nullptr) return false;
   if (one.is_recall) {
     const SeenMessage* shown = FindBefore({one.sender, one.client_message, false}, one.takeover);

@@ -5,10 +5,12 @@
 #include <string>
 #include <utility>
 
+#include "core/messaging/model/chat_rows.h"
 #include "core/messaging/model/handles.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/query/queries.h"
 #include "core/messaging/query/records.h"
+#include "router/directory/name_cache.h"
 
 namespace homeport::router {
 
@@ -39,7 +41,7 @@ ResolvedAnswer LocalReads::Resolve(const ResolveRequest& request) const {
   const std::optional<Uin> uin = core::FindName(*store_, shards_, request.kind, request.name);
   if (!uin) return {};
   ResolvedAnswer answer = Show({*uin});
-  if (!answer.account) answer.bound = *uin;
+  if (!answer.account && !core::IsDeleted(*store_, shards_, *uin)) answer.bound = *uin;
   return answer;
 }
 
@@ -118,32 +120,23 @@ Result<LocalReads::SyncRead> LocalReads::Sync(const SyncRequest& request,
       result.lost_names.push_back({std::move(lost.spelled), lost.lost_to});
     }
   }
-  std::map<Uin, std::string> names;  // few senders and groups fill a page
-  const auto name_of = [&](Uin uin) -> const std::string& {
-    const auto [at, is_new] = names.try_emplace(uin);
-    if (is_new) {
-      if (auto account = core::FindAccount(*store_, shards_, uin)) {
-        at->second = std::move(account->name);
-      }
-    }
-    return at->second;
-  };
+  NameCache names(store_, shards_);
   for (core::SyncContact& one : page.contacts) {
     core::Contact& contact = one.contact;
-    result.contacts.push_back({one.peer, name_of(one.peer), contact.relation(),
+    result.contacts.push_back({one.peer, names.Of(one.peer), contact.relation(),
                                std::move(contact.text), contact.blocked, std::move(contact.remark),
                                contact.changed_at_ms});
   }
   for (const core::SyncConversation& one : page.conversations) {
-    result.conversations.push_back({one, name_of(one.with)});
+    if (const core::Membership& membership = one.conversation.membership;
+        membership.at != core::Stamp()) {
+      result.memberships.push_back({one.with, names.Of(one.with), membership.is_member});
+      if (one.conversation.read == core::Mark()) continue;
+    }
+    result.conversations.push_back({one, names.Of(one.with)});
   }
   for (core::SyncMessage& message : page.messages) {
-    SyncedMessage& synced = result.messages.emplace_back();
-    static_cast<core::SyncMessage&>(synced) = std::move(message);
-    synced.sender_name = name_of(synced.sender);
-    if (synced.group != Uin()) synced.group_name = name_of(synced.group);
-    if (synced.to != Uin()) synced.to_name = name_of(synced.to);
-    if (synced.event.subject != Uin()) synced.subject_name = name_of(synced.event.subject);
+    result.messages.push_back(names.Named(std::move(message)));
   }
   return read;
 }

@@ -48,8 +48,10 @@ class LocalReads {
   core::Result<SyncRead> Sync(const SyncRequest& request, const core::SyncHead& head) const;
   core::Result<core::RecordsPage> Records(const RecordsRequest& request) const;
 
- private:
+  // Counts a group's members, up to `countable`, which it lowers.
   AccountView ViewOf(core::AccountInfo account, size_t* countable) const;
+
+ private:
   AccountsAnswer ListPartitions(const ListRequest& request) const;
 
   uint16_t shards_;

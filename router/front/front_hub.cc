@@ -69,8 +69,10 @@ void AddWhyGatewayIsSilent(const HttpFrontOptions& options, ResponseBody* body) 
   if (!why.empty()) *status = Status::Unavailable(status->message() + " (" + why + ")");
 }
 
-ForwarderOptions ForwarderOptionsOf(const core::ClusterConfig& config, Incarnation self) {
+ForwarderOptions ForwarderOptionsOf(const core::ClusterConfig& config, Incarnation self,
+                                    bool is_edge) {
   ForwarderOptions options;
+  options.is_edge = is_edge;
   options.self = self;
   // Each WebSocket then also holds a request that watches its token.
   if (config.security.auth.is_on()) options.own_upstream.held_max *= 2;
@@ -138,7 +140,7 @@ FrontHub::FrontHub(core::Context& context, HttpFrontOptions o)
       addresses(kConnectionsOfAddress * options.config.api_rate),
       context_(context),
       self_(options.config.FindRegion(options.region)->incarnation),
-      forwarder_(ForwarderOptionsOf(options.config, self_)),
+      forwarder_(ForwarderOptionsOf(options.config, self_, options.is_edge)),
       maker_(MakerOptions(options)) {}
 
 FrontHub::~FrontHub() = default;
@@ -149,8 +151,10 @@ Status FrontHub::Connect() {
 
 Status FrontHub::Connect(Incarnation region) {
   const core::ClusterConfig& config = options.config;
-  const bool is_own = region == self_;
-  RegionLinkOptions link = LinkBetween(config, options.region, *config.FindRegion(region));
+  static const std::string kNoRegion;  // An edge uses no [[path]].
+  const bool is_own = region == self_ && !options.is_edge;
+  RegionLinkOptions link =
+      LinkBetween(config, options.is_edge ? kNoRegion : options.region, *config.FindRegion(region));
   if (is_own) link.address.endpoint = options.gateway;
   // Another region may be away for days, and is not to get then what was given up long ago.
   link.when_down = is_own ? core::WhenDown::kQueue : core::WhenDown::kDrop;
@@ -194,6 +198,7 @@ void FrontHub::Tick() {
   CarryOut();  // first, so that a region whose answers lie here is not taken for silent
   forwarder_.Tick(SteadyNow(), &output_);
   CarryOut();
+  if (options.on_regions_up) options.on_regions_up(forwarder_.regions_up());
   const auto malformed = static_cast<double>(forwarder_.malformed());
   meters.upstream.Increment(malformed - meters.upstream.Value());
 }

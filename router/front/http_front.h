@@ -27,6 +27,9 @@ struct HttpFrontOptions {
   // Optional. Returns why the gateway cannot answer at present, or an empty string. It is called
   // on the frontend's thread.
   std::function<std::string()> why_gateway_is_silent = {};
+  bool is_edge = false;  // See ForwarderOptions.
+  // Optional. The frontend's thread calls it regularly with the number of regions that respond.
+  std::function<void(size_t)> on_regions_up = {};
 };
 
 class HttpFront {

@@ -97,13 +97,16 @@ class Stream final : public OpenStream, public std::enable_shared_from_this<Stre
       }
     }
     for (StreamOutput::Ask& ask : out.asks) {
-      numbers_[ask.token] = hub_->Ask(ask.request, WhenMoved::kTell,
-                                      [weak = weak_from_this(), token = ask.token](
-                                          const ResponseBody& body, core::Incarnation) {
-                                        if (const auto self = weak.lock())
-                                          self->OnAnswer(token, body);
-                                      },
-                                      {session_.bearer_token(), place_->client()});
+      // Signals live at the other party's home, where the client has no reason to go.
+      const bool is_signal = std::holds_alternative<SignalsRequest>(ask.request) ||
+                             std::holds_alternative<TypingRequest>(ask.request);
+      numbers_[ask.token] =
+          hub_->Ask(ask.request, is_signal ? WhenMoved::kForward : WhenMoved::kTell,
+                    AnswerTo(ask.token), {session_.bearer_token(), place_->client()});
+    }
+    for (auto& [token, account] : out.creations) {
+      account.token = session_.bearer_token();
+      hub_->Make(std::move(account), AnswerTo(token));
     }
     for (std::string& text : out.sends) texts_.push_back(std::move(text));
     if (const auto refusal = out.refusal ? core::RefusalOf(*out.refusal) : std::nullopt) {
@@ -115,6 +118,12 @@ class Stream final : public OpenStream, public std::enable_shared_from_this<Stre
     if (out.close) Close(*out.close);
     Arm();
   }
+  FrontHub::Answered AnswerTo(uint64_t token) {
+    return [weak = weak_from_this(), token](const ResponseBody& body, core::Incarnation) {
+      if (const auto self = weak.lock()) self->OnAnswer(token, body);
+    };
+  }
+
   void Count() {
     auto& limited = hub_->meters.limited;
     const uint64_t before = std::exchange(limited_, session_.limited());

@@ -1,1 +1,1 @@
-homeport_folder(USES replicator router/access)
+homeport_folder(USES replicator router/access router/chat)

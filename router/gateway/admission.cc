@@ -6,9 +6,11 @@
 #include <variant>
 
 #include "core/messaging/entries/takeovers.h"
+#include "core/messaging/evaluate/chat_rules.h"
 #include "core/messaging/model/handles.h"
 #include "core/messaging/model/operations.h"
 #include "core/messaging/query/queries.h"
+#include "core/messaging/views/conversations.h"
 
 namespace homeport::router {
 
@@ -53,6 +55,11 @@ struct Admission::ByCommand {
     return self.states_.CheckOrder(command.state);
   }
   Status operator()(const core::WriteJournal&) const { return {}; }
+  Status operator()(const core::EnableFormat&) const { return {}; }
+  Status operator()(const core::DeleteUser& command) const {
+    RETURN_IF_ERROR(self.directory_.ServedHere(command.user));
+    return core::CheckHasMemberships(self.store_);  // That is how the deletion finds the groups.
+  }
   Status operator()(const core::SendMessage& command) const {
     RETURN_IF_ERROR(self.directory_.ServedHere(command.from));
     return self.CheckReceiver(command.to, stranger);
@@ -128,6 +135,8 @@ std::optional<core::MoveHome> Admission::MoveAfter(const core::Command& command)
 Status Admission::CheckReceiver(Uin to, std::optional<Stranger>* stranger) const {
   const core::HomeOf home = directory_.Home(to);
   RETURN_IF_ERROR(directory_.LivesSomewhere(to, home));
+  if (!home.known || !home.adopted)
+    RETURN_IF_ERROR(parked_.Check(now_, store_, options_.config.shards, to));
   if (home.known) return {};
   const Incarnation teller = states_.takeovers().HeirOf(home.home);
   if (teller != self_) {
@@ -211,6 +220,9 @@ Status Admission::Serves(Uin uin, core::AccountKind kind, std::string_view noun)
 
 Status Admission::Serves(Uin uin, const std::optional<core::AccountInfo>& account,
                          core::AccountKind kind, std::string_view noun) {
+  if (account ? account->is_deleted : core::IsDeleted(store_, options_.config.shards, uin)) {
+    return core::WasDeleted(uin);
+  }
   RETURN_IF_ERROR(directory_.ServedHere(
       uin, account ? core::HomeOf{account->home, account->epoch, true, account->adopted}
                    : core::HomeOf{core::BirthIncarnation(uin), {}, false}));

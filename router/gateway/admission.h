@@ -16,6 +16,7 @@
 #include "core/time.h"
 #include "replicator/region.h"
 #include "router/directory/directory.h"
+#include "router/directory/parked_limit.h"
 #include "router/directory/region_states.h"
 #include "router/gateway/gateway.h"
 
@@ -82,6 +83,7 @@ class Admission {
   const Directory& directory_;
   const core::SnapshotKey sealing_key_;
   core::Instant now_;
+  mutable ParkedLimit parked_;
   replicator::RegionStatus last_status_;  // as of asked_at_; used while not ready
   std::optional<core::Instant> asked_at_;
 };

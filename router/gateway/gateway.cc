@@ -77,6 +77,7 @@ void Gateway::Impl::Begin(Instant at, GatewayOutput* to) {
   out = to;
   states.Refresh(now, options.states_age_max);
   admission.Begin(now);
+  for (const Uin account : signals.Expire(now)) polls.Wake(SignalsOf(account));
 }
 
 // ---- answers
@@ -183,6 +184,7 @@ void Gateway::OnNews(Instant now, const replicator::News& news, GatewayOutput* o
     impl_->LookAtJoining(user);
   }
   for (const core::Sequenced& message : news.sequenced) impl_->polls.Wake(message.group);
+  impl_->polls.Wake(FeedRequest::subject());
   Tick(now, out);
 }
 
@@ -200,8 +202,10 @@ std::optional<Instant> Gateway::NextDeadline() const {
   // While nothing is written there is nothing to do for it.
   const bool tells = told && impl_->region->AcceptsWrites().ok();
   std::optional<Instant> next = tells ? told : std::nullopt;
-  for (const auto& due : {impl_->polls.NextDeadline(), impl_->arrivals.NextDeadline(),
-                          impl_->strangers.NextDeadline(), impl_->follow_journal.NextDeadline()}) {
+  for (const auto& due :
+       {impl_->polls.NextDeadline(), impl_->arrivals.NextDeadline(),
+        impl_->strangers.NextDeadline(), impl_->follow_journal.NextDeadline(),
+        impl_->polls.has_signal_polls() ? impl_->signals.NextDeadline() : std::nullopt}) {
     if (due && (!next || *due < *next)) next = due;
   }
   return next;

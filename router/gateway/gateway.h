@@ -132,6 +132,8 @@ struct GatewayOutput {
     core::AuditRecord record;
   };
   std::vector<Audit> audits;  // Only requests that came with a Caller have any.
+  // Users whose inboxes the Janitor should index now. Report the end of that as News of the user.
+  std::vector<core::Uin> to_index;
 };
 
 struct GatewayStats {

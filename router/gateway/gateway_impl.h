@@ -9,6 +9,7 @@
 //   gateway_polls.cc             what is held until there is something to tell
 //   gateway_acknowledgements.cc  what devices have got, as their snapshots tell
 //   gateway_orders.cc            what only operators may ask
+//   gateway_chat.cc              conversations, signals, exports and the change feed
 //
 // A request goes to the Answer() for its kind, with all checks of that kind.
 #pragma once
@@ -22,6 +23,7 @@
 #include "core/messaging/values/commands.h"
 #include "core/messaging/values/snapshot.h"
 #include "router/access/authorizer.h"
+#include "router/chat/chat_reads.h"
 #include "router/directory/directory.h"
 #include "router/directory/local_reads.h"
 #include "router/directory/region_states.h"
@@ -146,6 +148,23 @@ struct Gateway::Impl {
   core::Status ServesSync(const core::SyncHead& head);
   void ServePolls();
 
+  // ---- chat
+  void Answer(const Origin& origin, const ConversationsRequest& request);
+  void Answer(const Origin& origin, const HistoryRequest& request);
+  void Answer(const Origin& origin, const GroupsRequest& request);
+  void Answer(const Origin& origin, const ExportRequest& request);
+  void Answer(const Origin& origin, FeedRequest request);
+  void Answer(const Origin& origin, const TypingRequest& request);
+  void Answer(const Origin& origin, const SignalsRequest& request);
+  template <class Request>
+  std::optional<ResponseBody> TryIndexed(const Request& request, bool last);
+  std::optional<ResponseBody> Try(const ConversationsRequest& request, bool last);
+  std::optional<ResponseBody> Try(const HistoryRequest& request, bool last);
+  std::optional<ResponseBody> Try(const FeedRequest& request, bool last);
+  std::optional<ResponseBody> Try(const SignalsRequest& request, bool last);
+  // A device of this user has begun or ended a wait. It does nothing for 0.
+  void NoteListener(core::Uin user);
+
   // ---- acknowledgements
   // `given`: as in Acknowledgements::Tell.
   void Acknowledge(const core::SyncHead& head, const core::Acknowledge& what,
@@ -171,6 +190,8 @@ struct Gateway::Impl {
   Authorizer authorizer;
   Admission admission;
   LocalReads reads;
+  ChatReads chat{&options.config, store, &reads};
+  SignalBoard signals;
   LongPolls polls;
   Arrivals arrivals;
   Strangers strangers;

@@ -32,12 +32,16 @@ void Gateway::Impl::AnswerOrHold(const Origin& origin, const Request& request, u
   if (lease) wait = std::min(wait, authorizer.TimeLeft(*lease) + std::chrono::milliseconds(1));
   const uint64_t id = polls.Add({origin.peer, origin.number, now + wait, request, {}, lease});
   // A revocation wakes the polls of its user.
-  if (std::is_same_v<Request, AwaitSequencedRequest> && lease) polls.AlsoFor(id, lease->user);
+  constexpr bool kIsOfOther =
+      std::is_same_v<Request, AwaitSequencedRequest> || std::is_same_v<Request, SignalsRequest>;
+  if (kIsOfOther && lease && lease->user != Uin()) polls.AlsoFor(id, lease->user);
   if (awaits_group != Uin()) polls.AlsoFor(id, awaits_group);
   repeats.Wait(origin);
 }
 
 void Gateway::Impl::Answer(const Origin& origin, const SyncRequest& request) {
+  if (request.wait_ms > 0) NoteListener(request.user);
+
   AnswerOrHold(origin, request, request.wait_ms);
 }
 
@@ -50,6 +54,7 @@ void Gateway::Impl::Answer(const Origin& origin, const AwaitSequencedRequest& re
 }
 
 void Gateway::Impl::Answer(const Origin& origin, AwaitNewsRequest request) {
+  if (request.wait_ms > 0 && !request.watches_token) NoteListener(request.user);
   request.acknowledges |= !IsFront(sealing_key, origin.peer);
   if (const auto older = polls.TakeNewsPoll(request.user, request.device)) {
     Release({older->peer, older->number}, NewsAnswer{false, true});
@@ -63,6 +68,7 @@ void Gateway::Impl::Answer(const Origin&, const CancelRequest&) {
 
 void Gateway::Impl::Cancel(const Origin& origin) {
   ++stats.cancels;
+  if (const LongPoll* poll = polls.Find(origin.peer, origin.number)) NoteListener(poll->listener());
   if (polls.Cancel(origin.peer, origin.number) || arrivals.Cancel(origin.peer, origin.number)) {
     repeats.StopWaiting(origin);
     FinishAudit(origin, "cancelled");
@@ -88,8 +94,8 @@ std::optional<ResponseBody> Gateway::Impl::Try(const SyncRequest& request, bool 
   if (request.device != core::DeviceNumber()) NoteAwaited(request.user, page);
   // Another token than the one brought is news too: the client may have to step back.
   const bool same_token = request.snapshot.empty() || request.snapshot == page.snapshot;
-  const bool is_empty =
-      page.messages.empty() && page.contacts.empty() && page.conversations.empty() && !page.more;
+  const bool is_empty = page.messages.empty() && page.contacts.empty() &&
+                        page.conversations.empty() && page.memberships.empty() && !page.more;
   if (!last && is_empty && same_token) return std::nullopt;
   return std::move(page);
 }
@@ -165,9 +171,16 @@ void Gateway::Impl::ServePolls() {
       if (awaits_group != Uin()) polls.AlsoFor(id, awaits_group);
       continue;
     }
+    NoteListener(poll->listener());
     polls.Remove(id);
     ReleaseOnce(origin, *answer);
   }
 }
+
+// For gateway_chat.cc.
+template void Gateway::Impl::AnswerOrHold(const Origin&, const ConversationsRequest&, uint32_t);
+template void Gateway::Impl::AnswerOrHold(const Origin&, const HistoryRequest&, uint32_t);
+template void Gateway::Impl::AnswerOrHold(const Origin&, const FeedRequest&, uint32_t);
+template void Gateway::Impl::AnswerOrHold(const Origin&, const SignalsRequest&, uint32_t);
 
 }  // namespace homeport::router

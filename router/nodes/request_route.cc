@@ -80,6 +80,13 @@ struct Router {
     return To(poll.group, poll.wait_ms);
   }
 
+  template <ChatCall Request>
+  RequestRoute operator()(const Request& read) const {
+    return To(read.subject());
+  }
+  RequestRoute operator()(const SignalsRequest& poll) const { return To(poll.with, poll.wait_ms); }
+  // Any node could serve it, but only the leader is known not to be cut off.
+  RequestRoute operator()(const FeedRequest& poll) const { return To(ShardId(0), poll.wait_ms); }
   RequestRoute operator()(const QueueGroupsRequest&) const { return ToLeader(); }
   RequestRoute operator()(const AddQueueGroupRequest&) const { return ToLeader(); }
   RequestRoute operator()(const DrainQueueGroupRequest&) const { return ToLeader(); }

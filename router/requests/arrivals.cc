@@ -76,6 +76,8 @@ std::optional<Uin> SubjectOfRequest(const RequestBody& request) {
                              std::is_same_v<Body, AwaitNewsRequest> ||
                              std::is_same_v<Body, RecordsRequest>) {
           return body.user;
+        } else if constexpr (ChatCall<Body> && !std::is_same_v<Body, FeedRequest>) {
+          return body.subject();
         } else if constexpr (std::is_same_v<Body, ReadRecordRequest>) {
           if (body.level == ReadLevel::kLatest) return body.user;
           return std::nullopt;

@@ -11,7 +11,17 @@ Uin LongPoll::subject() const {
   if (const auto* sync = std::get_if<SyncRequest>(&request)) return sync->user;
   if (const auto* news = std::get_if<AwaitNewsRequest>(&request)) return news->user;
   if (const auto* records = std::get_if<RecordsRequest>(&request)) return records->user;
+  if (const auto* list = std::get_if<ConversationsRequest>(&request)) return list->user;
+  if (const auto* history = std::get_if<HistoryRequest>(&request)) return history->user;
+  if (const auto* signals = std::get_if<SignalsRequest>(&request)) return SignalsOf(signals->with);
+  if (std::holds_alternative<FeedRequest>(request)) return FeedRequest::subject();
   return std::get<AwaitSequencedRequest>(request).group;
+}
+
+Uin LongPoll::listener() const {
+  if (const auto* sync = std::get_if<SyncRequest>(&request)) return sync->user;
+  const auto* news = std::get_if<AwaitNewsRequest>(&request);
+  return news != nullptr && !news->watches_token ? news->user : Uin();
 }
 
 namespace {
@@ -100,6 +110,19 @@ std::optional<Instant> LongPolls::NextDeadline() const {
   if (!woken_.empty()) return Instant();
   if (!by_deadline_.empty()) return by_deadline_.begin()->first;
   return std::nullopt;
+}
+
+const LongPoll* LongPolls::Find(ClientPeer peer, uint64_t number) const {
+  const auto at = by_origin_.find({peer, number});
+  return at != by_origin_.end() ? &polls_.at(at->second) : nullptr;
+}
+
+bool LongPolls::HasListener(Uin user) const {
+  for (auto at = by_subject_.lower_bound({user, 0}); at != by_subject_.end() && at->first == user;
+       ++at) {
+    if (polls_.at(at->second).listener() == user) return true;
+  }
+  return false;
 }
 
 }  // namespace homeport::router

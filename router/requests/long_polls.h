@@ -21,15 +21,25 @@
 
 namespace homeport::router {
 
+// The subject under which polls wait for an account's signals. No account has it, and if two accounts
+// share one, a poll is only tried once more than needed.
+inline core::Uin SignalsOf(core::Uin account) {
+  return core::Uin(core::IdCounter(account.value()));
+}
+
 struct LongPoll {
   ClientPeer peer;
   uint64_t number = 0;
   core::Instant deadline;
-  std::variant<SyncRequest, AwaitSequencedRequest, AwaitNewsRequest, RecordsRequest> request;
+  std::variant<SyncRequest, AwaitSequencedRequest, AwaitNewsRequest, RecordsRequest,
+               ConversationsRequest, HistoryRequest, FeedRequest, SignalsRequest>
+      request;
   std::set<core::Uin> also = {};  // LongPolls' own
   std::optional<core::TokenLease> lease = {};
 
   core::Uin subject() const;  // whose news it waits for
+  // Returns the user whose connected device holds this poll, or 0 if it is of another kind.
+  core::Uin listener() const;
 };
 
 class LongPolls {
@@ -50,6 +60,13 @@ class LongPolls {
   void Remove(uint64_t id);
   // By whose answer it is. False: there is none such.
   bool Cancel(ClientPeer peer, uint64_t number);
+  // Returns null if there is no such poll.
+  const LongPoll* Find(ClientPeer peer, uint64_t number) const;
+  bool HasListener(core::Uin user) const;
+  bool has_signal_polls() const {
+    const auto first = by_subject_.lower_bound({core::Uin(1), 0});
+    return first != by_subject_.end() && SignalsOf(first->first) == first->first;
+  }
   // Takes out what waits for news of this device; of device 0 there is none.
   std::optional<LongPoll> TakeNewsPoll(core::Uin user, core::DeviceNumber device);
   // When NextDue has something; Instant(), which is past, when it has now.

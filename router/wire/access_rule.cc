@@ -72,6 +72,9 @@ struct Rules {
   // ---- The commands whose rule differs from what their traits give.
   // It takes a fresh id and a claimed name, which a user could take from another new account.
   AccessRule operator()(const core::CreateGroup&) const { return ForServices(); }
+  AccessRule operator()(const core::DeleteGroup& command) const {
+    return command.by == Uin() ? ForServices() : RuleOfTraits(command);
+  }
   AccessRule operator()(const core::ReserveHandle& command) const { return ForOwners(command); }
   AccessRule operator()(const core::TakeHandle& command) const { return ForOwners(command); }
   AccessRule operator()(const core::ReleaseHandle& command) const { return ForOwners(command); }
@@ -116,6 +119,27 @@ struct Rules {
   }
   AccessRule operator()(const RecordsRequest& poll) const { return ReadOwn(poll.user); }
   AccessRule operator()(const ReadRecordRequest& read) const { return ReadOwn(read.user); }
+  AccessRule operator()(const ConversationsRequest& read) const { return ReadOwn(read.user); }
+  AccessRule operator()(const HistoryRequest& read) const { return ReadOwn(read.user); }
+  AccessRule operator()(const ExportRequest& read) const { return ReadOwn(read.user); }
+  AccessRule operator()(const GroupsRequest& read) const {
+    AccessRule rule = LookUp(Users::kSelf, read.user);
+    rule.is_at_home_of_account = true;
+    return rule;
+  }
+  AccessRule operator()(const SignalsRequest& poll) const {
+    return LookUp(poll.user == Uin() ? Users::kNobody : Users::kSelf, poll.user);
+  }
+  AccessRule operator()(const TypingRequest& signal) const {
+    AccessRule rule = ForServices();
+    rule.users = Users::kSelf;
+    rule.account = signal.user;
+    rule.is_at_home_of_account = !signal.is_group;
+    return rule;
+  }
+  AccessRule operator()(const FeedRequest&) const {
+    return {.services = true, .operators = Role::kViewer, .reads_bodies = true, .is_audited = true};
+  }
   AccessRule operator()(const StatusRequest&) const {
     return {.operators = Role::kViewer, .nodes = true, .gateways = true};
   }

@@ -48,6 +48,10 @@ struct SyncMessage {
   clientMessageId @20 :UInt64;
   senderTakeover @21 :UInt32;  # with senderMove and id, its place among what the sender sent
   senderMove @22 :UInt32;
+  contentType @23 :Data;
+  revision @24 :Version;
+  editedAtMs @25 :Int64;
+  isEdit @26 :Bool;
 }
 
 struct ProfileField { name @0 :Data; value @1 :Data; }
@@ -80,6 +84,9 @@ struct Change {
     # Of operators. A row in conflict, by its whole key.
     resolveConflict :group { conflictRow @37 :Data; keepOld @38 :Bool; conflictTakeover @40 :UInt32; oldVersion @41 :Version; }
     markRead :group { readWith @21 :UInt64; readTakeover @22 :UInt32; readMove @23 :UInt32; readVersion @24 :UInt64; }
+    editMessage :group { edited @42 :UInt64; body @43 :Data; contentType @44 :Data; }
+    deleteUser @45 :Void;
+    deleteGroup @46 :Void;
   }
 }
 struct Version { takeover @0 :UInt32; move @1 :UInt32; version @2 :UInt64; }
@@ -126,7 +133,7 @@ struct Request {
     resolve :group { kind @4 :UInt8; name @5 :Data; }
     claimName :group { claimKind @6 :UInt8; claimName @7 :Data; claimUin @8 :UInt64; }
     createAccount :group { createUin @9 :UInt64; createKind @10 :UInt8; createName @11 :Data; }
-    send :group { from @12 :UInt64; clientMessageId @13 :UInt64; to @14 :UInt64; toGroup @15 :Bool; body @16 :Data; }
+    send :group { from @12 :UInt64; clientMessageId @13 :UInt64; to @14 :UInt64; toGroup @15 :Bool; body @16 :Data; contentType @90 :Data; }
     awaitSequenced :group { awaitGroup @17 :UInt64; awaitSender @18 :UInt64; awaitClientMessageId @19 :UInt64; awaitWaitMs @20 :UInt32; }
     join :group { joinGroup @21 :UInt64; joinUser @22 :UInt64; joinOnce @57 :UInt64; }
     leave :group { leaveGroup @23 :UInt64; leaveUser @24 :UInt64; leaveOnce @58 :UInt64; }
@@ -160,6 +167,8 @@ struct Request {
     # Of another region in a takeover: what is in the relay log from this entry on.
     relayEntries :group { relayStream @80 :UInt64; relayFrom @81 :UInt64; }
     conflicts :group { conflictShard @82 :UInt16; conflictAfter @83 :Data; }      # after this key
+    enableFormat @91 :UInt32;
+    chat @92 :ChatRequest;
   }
 }
 
@@ -287,7 +296,7 @@ struct Response {
     sequenced :group { isSequenced @9 :Bool; groupSeq @10 :UInt64; }
     accounts @11 :List(Account);
     members @12 :List(UInt64);
-    sync :group { messages @13 :List(SyncMessage); nextSnapshot @14 :Data; more @15 :Bool; account @19 :Account; devices @20 :List(Device); contacts @23 :List(Contact); conversations @29 :List(Conversation); lostNames @54 :List(LostName); }
+    sync :group { messages @13 :List(SyncMessage); nextSnapshot @14 :Data; more @15 :Bool; account @19 :Account; devices @20 :List(Device); contacts @23 :List(Contact); conversations @29 :List(Conversation); lostNames @54 :List(LostName); memberships @55 :List(Membership); }
     status @16 :Status;
     digest :group { digests @17 :List(Digest); }
     device @21 :UInt16;                                  # registerDevice
@@ -307,5 +316,61 @@ struct Response {
     relayEntries :group { relayRecord @46 :Data; relayBody @47 :Data; }
     # Each a ListedConflict. The next page begins after this place, if there are more.
     conflicts :group { listedConflicts @48 :List(Data); moreConflicts @49 :Bool; nextShard @50 :UInt16; nextAfter @51 :Data; }
+    chat @56 :ChatResponse;
+  }
+}
+
+# ---- The requests and responses of chat.h.
+
+struct Membership { group @0 :UInt64; groupName @1 :Data; isMember @2 :Bool; }
+
+struct ChatRequest {
+  user @0 :UInt64;
+  other @1 :UInt64;
+  cursor @2 :Data;
+  limit @3 :UInt32;
+  waitMs @4 :UInt32;
+  union {
+    conversations @5 :Void;
+    history @6 :Void;
+    groups @7 :Void;
+    export @8 :Void;
+    feed @9 :Void;
+    signals @10 :Void;
+    typing :group { isGroup @11 :Bool; isTyping @12 :Bool; }
+  }
+}
+
+struct ListedConversation { positions @0 :Conversation; title @1 :Data; unread @2 :UInt64; last @3 :SyncMessage; }
+struct Typist { user @0 :UInt64; name @1 :Data; }
+
+struct FeedEvent {
+  id @0 :Data;
+  type @1 :UInt8;
+  atMs @2 :Int64;
+  subject @3 :UInt64;
+  kind @4 :UInt8;
+  other @5 :UInt64;
+  table @6 :Data;
+  key @7 :Data;
+  value @8 :Data;
+  version @9 :Version;
+  stream @10 :UInt64;
+  first @11 :UInt64;
+  last @12 :UInt64;
+  message @13 :SyncMessage;
+  account @14 :Account;
+}
+
+struct ChatResponse {
+  next @0 :Data;
+  union {
+    conversations @1 :List(ListedConversation);
+    history @2 :List(SyncMessage);
+    groups :group { accounts @3 :List(Account); after @4 :UInt64; }
+    export @5 :List(Data);
+    feed :group { events @6 :List(FeedEvent); more @7 :Bool; }
+    signals :group { isOnline @8 :Bool; typists @9 :List(Typist); }
+    typing @10 :UInt32;
   }
 }

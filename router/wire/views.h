@@ -70,6 +70,13 @@ struct LostName {
   std::string name;
   core::Uin owner;
 };
+// The user has joined or left an open room, or one of its groups has been deleted.
+struct MembershipView {
+  core::Uin group;
+  std::string group_name;
+  bool is_member = false;
+};
+
 struct SyncResult {
   // When the account changed.
   std::optional<AccountView> account;
@@ -80,6 +87,7 @@ struct SyncResult {
   std::vector<SyncedMessage> messages;
   std::string snapshot;
   bool more = false;
+  std::vector<MembershipView> memberships = {};
 };
 // How far a device has a team's table of its user: the snapshot of its last sync of it.
 struct RecordsPlace {

@@ -17,6 +17,7 @@
 #include "core/messaging/values/table_digest.h"
 #include "core/security/identity.h"
 #include "core/status.h"
+#include "router/wire/chat.h"
 #include "router/wire/views.h"
 
 namespace homeport::router {
@@ -163,15 +164,15 @@ struct ConflictsRequest {
   static constexpr core::Issuer kIssuer = core::Issuer::kOperator;
 };
 // A ReserveHandle is sent without its partition: the gateway knows how many there are.
-using RequestBody =
-    std::variant<HelloRequest, core::NewUin, ResolveRequest, core::ClaimName, core::CreateAccount,
-                 core::SendMessage, AwaitSequencedRequest, core::JoinGroup, core::LeaveGroup,
-                 ShowRequest, ListRequest, MembersRequest, SyncRequest, StatusRequest,
-                 DigestRequest, core::ChangeCommand, AwaitNewsRequest, CancelRequest,
-                 QueueGroupsRequest, AddQueueGroupRequest, DrainQueueGroupRequest, RecordsRequest,
-                 core::OrderRegion, core::WriteJournal, JournalRequest, ReadRecordRequest,
-                 core::ReserveHandle, FindHandleRequest, HandlesOfRequest, core::AllocateIds,
-                 RelayEntriesRequest, ConflictsRequest>;
+using RequestBody = std::variant<
+    HelloRequest, core::NewUin, ResolveRequest, core::ClaimName, core::CreateAccount,
+    core::SendMessage, AwaitSequencedRequest, core::JoinGroup, core::LeaveGroup, ShowRequest,
+    ListRequest, MembersRequest, SyncRequest, StatusRequest, DigestRequest, core::ChangeCommand,
+    AwaitNewsRequest, CancelRequest, QueueGroupsRequest, AddQueueGroupRequest,
+    DrainQueueGroupRequest, RecordsRequest, core::OrderRegion, core::WriteJournal, JournalRequest,
+    ReadRecordRequest, core::ReserveHandle, FindHandleRequest, HandlesOfRequest, core::AllocateIds,
+    RelayEntriesRequest, ConflictsRequest, core::EnableFormat, ConversationsRequest, HistoryRequest,
+    GroupsRequest, ExportRequest, FeedRequest, TypingRequest, SignalsRequest>;
 
 struct DecodedRequest {
   core::Status status;             // why there is no body
@@ -251,7 +252,7 @@ using ResponseBody =
                  SequencedAnswer, AccountsAnswer, MembersAnswer, SyncResult, RegionReport,
                  DigestAnswer, DeviceAnswer, NewsAnswer, QueueGroups, GroupOrderResult,
                  core::RecordsPage, WrittenAnswer, JournalPage, core::RecordRead, HandleAnswer,
-                 core::OwnedHandles, RelayEntriesAnswer, ConflictsPage>;
+                 core::OwnedHandles, RelayEntriesAnswer, ConflictsPage, ChatResponse>;
 struct Response {
   uint64_t number = 0;
   ResponseBody body;

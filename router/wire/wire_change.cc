@@ -115,6 +115,19 @@ void Fill(wire::Change::Builder to, const core::ReleaseHandle& from) {
   group.setReleasedName(Data(from.name));
   group.setHeir(from.heir.value());
 }
+void Fill(wire::Change::Builder to, const core::EditMessage& from) {
+  auto group = to.initEditMessage();
+  group.setEdited(from.client_message.value());
+  group.setBody(Data(from.body));
+  group.setContentType(Data(from.content_type));
+}
+void Fill(wire::Change::Builder to, const core::DeleteUser&) {
+  to.setDeleteUser();
+}
+void Fill(wire::Change::Builder to, const core::DeleteGroup& from) {
+  to.setBy(from.by.value());
+  to.setDeleteGroup();
+}
 
 core::SetProfile ReadProfile(Uin user, capnp::List<wire::ProfileField>::Reader from) {
   core::SetProfile profile{user, {}};
@@ -182,6 +195,16 @@ Result<ChangeCommand> ReadKind(wire::Change::Reader from) {
       return ChangeCommand(core::DeleteRecord{subject, String(group.getDeleteTable()),
                                               String(group.getDeleteKey())});
     }
+    case wire::Change::EDIT_MESSAGE: {
+      auto group = from.getEditMessage();
+      return ChangeCommand(core::EditMessage{subject, ClientMessageId(group.getEdited()),
+                                             String(group.getBody()),
+                                             String(group.getContentType())});
+    }
+    case wire::Change::DELETE_USER:
+      return ChangeCommand(core::DeleteUser{subject});
+    case wire::Change::DELETE_GROUP:
+      return ChangeCommand(core::DeleteGroup{subject, by});
     case wire::Change::MOVE_HOME:
       return ChangeCommand(core::MoveHome{subject, core::Incarnation(from.getMoveHome())});
     case wire::Change::RESOLVE_CONFLICT: {

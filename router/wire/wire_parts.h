@@ -57,6 +57,20 @@ inline core::Stamp ReadVersion(wire::Version::Reader from) {
 void FillChange(const core::ChangeCommand& from, wire::Change::Builder to);
 core::Result<core::ChangeCommand> ReadChange(wire::Change::Reader from);
 
+// wire_response.cc and wire_response_encode.cc
+void FillAccount(wire::Account::Builder to, const AccountView& from);
+core::Status ReadAccount(wire::Account::Reader from, AccountView* to);
+void FillMessage(wire::SyncMessage::Builder to, const SyncedMessage& message);
+core::Status ReadMessage(wire::SyncMessage::Reader message, SyncedMessage* to);
+void FillConversation(wire::Conversation::Builder to, const ConversationView& conversation);
+ConversationView ReadConversation(wire::Conversation::Reader conversation);
+
+// chat.cc
+void FillChat(wire::ChatRequest::Builder to, const ChatRequest& from);
+core::Status ReadChat(wire::ChatRequest::Reader from, RequestBody* to);
+void FillChat(wire::ChatResponse::Builder to, const ChatResponse& from);
+core::Status ReadChat(wire::ChatResponse::Reader from, ChatResponse* to);
+
 inline core::Status CheckVersion(uint16_t version) {
   if (version == kClientVersion) return {};
   return core::Status::BadRequest(fmt::format(

@@ -55,6 +55,7 @@ void Fill(wire::Request::Builder to, const core::SendMessage& from) {
   group.setTo(from.to.value());
   group.setToGroup(from.to_group);
   group.setBody(Data(from.body));
+  if (!from.content_type.empty()) group.setContentType(Data(from.content_type));
 }
 void Fill(wire::Request::Builder to, const AwaitSequencedRequest& from) {
   auto group = to.initAwaitSequenced();
@@ -205,6 +206,13 @@ void Fill(wire::Request::Builder to, const core::AllocateIds& from) {
 void Fill(wire::Request::Builder to, const core::ChangeCommand& from) {
   FillChange(from, to.initChange());
 }
+void Fill(wire::Request::Builder to, const core::EnableFormat& from) {
+  to.setEnableFormat(from.format);
+}
+template <ChatCall Request>
+void Fill(wire::Request::Builder to, const Request& from) {
+  FillChat(to.initChat(), from);
+}
 
 // ---- from bytes
 
@@ -237,8 +245,9 @@ Status ReadRequestBody(wire::Request::Reader from, RequestBody* to) {
     }
     case wire::Request::SEND: {
       auto group = from.getSend();
-      *to = core::SendMessage{Uin(group.getFrom()), ClientMessageId(group.getClientMessageId()),
-                              Uin(group.getTo()), group.getToGroup(), String(group.getBody())};
+      *to = core::SendMessage{Uin(group.getFrom()),    ClientMessageId(group.getClientMessageId()),
+                              Uin(group.getTo()),      group.getToGroup(),
+                              String(group.getBody()), String(group.getContentType())};
       return {};
     }
     case wire::Request::AWAIT_SEQUENCED: {
@@ -317,6 +326,11 @@ Status ReadRequestBody(wire::Request::Reader from, RequestBody* to) {
       *to = std::move(news);
       return {};
     }
+    case wire::Request::ENABLE_FORMAT:
+      *to = core::EnableFormat{from.getEnableFormat()};
+      return {};
+    case wire::Request::CHAT:
+      return ReadChat(from.getChat(), to);
     case wire::Request::CANCEL:
       *to = CancelRequest{};
       return {};

@@ -22,23 +22,6 @@ using core::Uin;
 
 namespace {
 
-Status ReadAccount(wire::Account::Reader from, AccountView* to) {
-  RETURN_IF_ERROR(ReadKind(from.getKind(), &to->kind));
-  to->uin = Uin(from.getUin());
-  to->name = String(from.getName());
-  to->home = Incarnation(from.getHome());
-  to->epoch = MastershipEpoch{from.getTakeover(), from.getMove()};
-  to->created_at_ms = from.getCreatedAtMs();
-  to->members = from.getMembers();
-  to->owner = Uin(from.getOwner());
-  to->title = String(from.getTitle());
-  to->closed = from.getClosed();
-  to->adopted = !from.getMoving();
-  for (auto field : from.getFields()) {
-    to->fields.push_back({String(field.getName()), String(field.getValue())});
-  }
-  return {};
-}
 Status ReadError(wire::Error::Reader from, ResponseBody* to) {
   const uint16_t code = from.getCode();
   if (code == static_cast<uint16_t>(Code::kOk) || code > static_cast<uint16_t>(core::kLastCode)) {
@@ -110,37 +93,14 @@ Status ReadSyncResult(wire::Response::Sync::Reader from, ResponseBody* to) {
                                String(contact.getRemark()), contact.getChangedAtMs()});
   }
   for (auto conversation : from.getConversations()) {
-    ConversationView& out = result.conversations.emplace_back();
-    out.with = Uin(conversation.getWith());
-    out.with_name = String(conversation.getWithName());
-    out.conversation = {ReadMark(conversation.getRead()), ReadMark(conversation.getPeersRead()),
-                        ReadMark(conversation.getPeersDelivered())};
+    result.conversations.push_back(ReadConversation(conversation));
   }
   for (auto message : from.getMessages()) {
-    SyncedMessage& out = result.messages.emplace_back();
-    out.id = MessageId(message.getId());
-    out.sender = Uin(message.getSender());
-    out.sender_name = String(message.getSenderName());
-    out.group = Uin(message.getGroup());
-    out.group_name = String(message.getGroupName());
-    out.group_seq = message.getGroupSeq();
-    out.version = message.getVersion();
-    out.epoch = {message.getTakeover(), message.getMove()};
-    out.sent_at_ms = message.getSentAtMs();
-    out.body = String(message.getBody());
-    if (message.getEvent() > static_cast<uint8_t>(core::GroupEventKind::kOpened)) {
-      return Status::BadRequest("the response has an event of an unknown kind");
-    }
-    out.event = {static_cast<core::GroupEventKind>(message.getEvent()), Uin(message.getSubject()),
-                 String(message.getText())};
-    out.subject_name = String(message.getSubjectName());
-    out.recalled = message.getRecalled();
-    out.is_recall = message.getIsRecall();
-    out.expired = message.getExpired();
-    out.to = Uin(message.getTo());
-    out.to_name = String(message.getToName());
-    out.client_message = core::ClientMessageId(message.getClientMessageId());
-    out.sender_epoch = {message.getSenderTakeover(), message.getSenderMove()};
+    RETURN_IF_ERROR(ReadMessage(message, &result.messages.emplace_back()));
+  }
+  for (auto membership : from.getMemberships()) {
+    result.memberships.push_back(
+        {Uin(membership.getGroup()), String(membership.getGroupName()), membership.getIsMember()});
   }
   *to = std::move(result);
   return {};
@@ -347,6 +307,8 @@ Status ReadResponseBody(wire::Response::Reader from, ResponseBody* to) {
       return {};
     case wire::Response::JOURNAL:
       return ReadJournal(from.getJournal(), to);
+    case wire::Response::CHAT:
+      return ReadChat(from.getChat(), &to->emplace<ChatResponse>());
     case wire::Response::CONFLICTS:
       return ReadConflicts(from.getConflicts(), to);
     case wire::Response::RECORD:
@@ -419,6 +381,65 @@ Result<Response> DecodeResponse(std::string_view bytes) {
   });
   if (!status.ok()) return status;
   return response;
+}
+
+Status ReadAccount(wire::Account::Reader from, AccountView* to) {
+  RETURN_IF_ERROR(ReadKind(from.getKind(), &to->kind));
+  to->uin = Uin(from.getUin());
+  to->name = String(from.getName());
+  to->home = Incarnation(from.getHome());
+  to->epoch = MastershipEpoch{from.getTakeover(), from.getMove()};
+  to->created_at_ms = from.getCreatedAtMs();
+  to->members = from.getMembers();
+  to->owner = Uin(from.getOwner());
+  to->title = String(from.getTitle());
+  to->closed = from.getClosed();
+  to->adopted = !from.getMoving();
+  for (auto field : from.getFields()) {
+    to->fields.push_back({String(field.getName()), String(field.getValue())});
+  }
+  return {};
+}
+
+Status ReadMessage(wire::SyncMessage::Reader message, SyncedMessage* to) {
+  SyncedMessage& out = *to;
+  out.id = MessageId(message.getId());
+  out.sender = Uin(message.getSender());
+  out.sender_name = String(message.getSenderName());
+  out.group = Uin(message.getGroup());
+  out.group_name = String(message.getGroupName());
+  out.group_seq = message.getGroupSeq();
+  out.version = message.getVersion();
+  out.epoch = {message.getTakeover(), message.getMove()};
+  out.sent_at_ms = message.getSentAtMs();
+  out.body = String(message.getBody());
+  if (message.getEvent() > static_cast<uint8_t>(core::GroupEventKind::kOpened)) {
+    return Status::BadRequest("the response has an event of an unknown kind");
+  }
+  out.event = {static_cast<core::GroupEventKind>(message.getEvent()), Uin(message.getSubject()),
+               String(message.getText())};
+  out.subject_name = String(message.getSubjectName());
+  out.recalled = message.getRecalled();
+  out.is_recall = message.getIsRecall();
+  out.expired = message.getExpired();
+  out.to = Uin(message.getTo());
+  out.to_name = String(message.getToName());
+  out.client_message = core::ClientMessageId(message.getClientMessageId());
+  out.sender_epoch = {message.getSenderTakeover(), message.getSenderMove()};
+  out.content_type = String(message.getContentType());
+  out.revision = ReadVersion(message.getRevision());
+  out.edited_at_ms = message.getEditedAtMs();
+  out.is_edit = message.getIsEdit();
+  return {};
+}
+
+ConversationView ReadConversation(wire::Conversation::Reader conversation) {
+  ConversationView out;
+  out.with = Uin(conversation.getWith());
+  out.with_name = String(conversation.getWithName());
+  out.conversation = {ReadMark(conversation.getRead()), ReadMark(conversation.getPeersRead()),
+                      ReadMark(conversation.getPeersDelivered())};
+  return out;
 }
 
 }  // namespace homeport::router

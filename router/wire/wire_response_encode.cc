@@ -19,25 +19,6 @@ kj::StringPtr Text(const std::string& text) {
   return kj::StringPtr(text.c_str(), text.size());
 }
 
-void FillAccount(wire::Account::Builder to, const AccountView& from) {
-  to.setUin(from.uin.value());
-  to.setKind(static_cast<uint8_t>(from.kind));
-  to.setName(Data(from.name));
-  to.setHome(from.home.value());
-  to.setTakeover(from.epoch.takeover);
-  to.setMove(from.epoch.move);
-  to.setCreatedAtMs(from.created_at_ms);
-  to.setMembers(from.members);
-  to.setOwner(from.owner.value());
-  to.setTitle(Data(from.title));
-  to.setClosed(from.closed);
-  to.setMoving(!from.adopted);
-  auto fields = to.initFields(from.fields.size());
-  for (size_t i = 0; i < from.fields.size(); ++i) {
-    fields[i].setName(Data(from.fields[i].name));
-    fields[i].setValue(Data(from.fields[i].value));
-  }
-}
 void Fill(wire::Response::Builder to, const Status& from) {
   auto error = to.initError();
   error.setCode(static_cast<uint16_t>(from.code()));
@@ -196,40 +177,22 @@ void Fill(wire::Response::Builder to, const SyncResult& from) {
   }
   auto conversations = sync.initConversations(from.conversations.size());
   for (size_t i = 0; i < from.conversations.size(); ++i) {
-    const ConversationView& conversation = from.conversations[i];
-    conversations[i].setWith(conversation.with.value());
-    conversations[i].setWithName(Data(conversation.with_name));
-    FillMark(conversations[i].initRead(), conversation.conversation.read);
-    FillMark(conversations[i].initPeersRead(), conversation.conversation.peers_read);
-    FillMark(conversations[i].initPeersDelivered(), conversation.conversation.peers_delivered);
+    FillConversation(conversations[i], from.conversations[i]);
   }
   auto messages = sync.initMessages(from.messages.size());
   for (size_t i = 0; i < from.messages.size(); ++i) {
-    const SyncedMessage& message = from.messages[i];
-    messages[i].setId(message.id.value());
-    messages[i].setSender(message.sender.value());
-    messages[i].setSenderName(Data(message.sender_name));
-    messages[i].setGroup(message.group.value());
-    messages[i].setGroupName(Data(message.group_name));
-    messages[i].setGroupSeq(message.group_seq);
-    messages[i].setVersion(message.version);
-    messages[i].setTakeover(message.epoch.takeover);
-    messages[i].setMove(message.epoch.move);
-    messages[i].setSentAtMs(message.sent_at_ms);
-    messages[i].setBody(Data(message.body));
-    messages[i].setEvent(static_cast<uint8_t>(message.event.kind));
-    messages[i].setSubject(message.event.subject.value());
-    messages[i].setSubjectName(Data(message.subject_name));
-    messages[i].setText(Data(message.event.text));
-    messages[i].setRecalled(message.recalled);
-    messages[i].setIsRecall(message.is_recall);
-    messages[i].setExpired(message.expired);
-    messages[i].setTo(message.to.value());
-    messages[i].setToName(Data(message.to_name));
-    messages[i].setClientMessageId(message.client_message.value());
-    messages[i].setSenderTakeover(message.sender_epoch.takeover);
-    messages[i].setSenderMove(message.sender_epoch.move);
+    FillMessage(messages[i], from.messages[i]);
   }
+  if (from.memberships.empty()) return;
+  auto memberships = sync.initMemberships(from.memberships.size());
+  for (size_t i = 0; i < from.memberships.size(); ++i) {
+    memberships[i].setGroup(from.memberships[i].group.value());
+    memberships[i].setGroupName(Data(from.memberships[i].group_name));
+    memberships[i].setIsMember(from.memberships[i].is_member);
+  }
+}
+void Fill(wire::Response::Builder to, const ChatResponse& from) {
+  FillChat(to.initChat(), from);
 }
 void Fill(wire::Response::Builder to, const RegionReport& from) {
   auto status = to.initStatus();
@@ -373,6 +336,64 @@ std::string EncodeResponse(uint64_t number, const ResponseBody& body,
     }
     std::visit([&](const auto& response) { Fill(root, response); }, body);
   });
+}
+
+void FillAccount(wire::Account::Builder to, const AccountView& from) {
+  to.setUin(from.uin.value());
+  to.setKind(static_cast<uint8_t>(from.kind));
+  to.setName(Data(from.name));
+  to.setHome(from.home.value());
+  to.setTakeover(from.epoch.takeover);
+  to.setMove(from.epoch.move);
+  to.setCreatedAtMs(from.created_at_ms);
+  to.setMembers(from.members);
+  to.setOwner(from.owner.value());
+  to.setTitle(Data(from.title));
+  to.setClosed(from.closed);
+  to.setMoving(!from.adopted);
+  auto fields = to.initFields(from.fields.size());
+  for (size_t i = 0; i < from.fields.size(); ++i) {
+    fields[i].setName(Data(from.fields[i].name));
+    fields[i].setValue(Data(from.fields[i].value));
+  }
+}
+
+void FillMessage(wire::SyncMessage::Builder to, const SyncedMessage& message) {
+  to.setId(message.id.value());
+  to.setSender(message.sender.value());
+  to.setSenderName(Data(message.sender_name));
+  to.setGroup(message.group.value());
+  to.setGroupName(Data(message.group_name));
+  to.setGroupSeq(message.group_seq);
+  to.setVersion(message.version);
+  to.setTakeover(message.epoch.takeover);
+  to.setMove(message.epoch.move);
+  to.setSentAtMs(message.sent_at_ms);
+  to.setBody(Data(message.body));
+  to.setEvent(static_cast<uint8_t>(message.event.kind));
+  to.setSubject(message.event.subject.value());
+  to.setSubjectName(Data(message.subject_name));
+  to.setText(Data(message.event.text));
+  to.setRecalled(message.recalled);
+  to.setIsRecall(message.is_recall);
+  to.setExpired(message.expired);
+  to.setTo(message.to.value());
+  to.setToName(Data(message.to_name));
+  to.setClientMessageId(message.client_message.value());
+  to.setSenderTakeover(message.sender_epoch.takeover);
+  to.setSenderMove(message.sender_epoch.move);
+  if (!message.content_type.empty()) to.setContentType(Data(message.content_type));
+  if (message.revision != core::Stamp()) FillVersion(message.revision, to.initRevision());
+  to.setEditedAtMs(message.edited_at_ms);
+  to.setIsEdit(message.is_edit);
+}
+
+void FillConversation(wire::Conversation::Builder to, const ConversationView& conversation) {
+  to.setWith(conversation.with.value());
+  to.setWithName(Data(conversation.with_name));
+  FillMark(to.initRead(), conversation.conversation.read);
+  FillMark(to.initPeersRead(), conversation.conversation.peers_read);
+  FillMark(to.initPeersDelivered(), conversation.conversation.peers_delivered);
 }
 
 }  // namespace homeport::router

@@ -72,6 +72,8 @@ IntentDescription Describe(wire::Intent::Reader from) {
   } else if (from.isRecall()) {
     intent.kind = "recall";
     DescribeMessage(from.getRecall(), &intent);
+  } else if (from.isErasure()) {
+    intent.kind = "erasure";
   } else if (from.isUnpark()) {
     intent.kind = "unpark";
   } else if (from.isReceipt()) {
@@ -112,6 +114,10 @@ Result<EntryDescription> DescribeEntry(StreamId stream, std::string_view payload
         description.effects.push_back(Describe(effect.getPut(), stream.shard()));
       } else if (effect.isFanout()) {
         description.effects.push_back(Describe(effect.getFanout()));
+      } else if (effect.isErase()) {
+        EffectDescription& erase = description.effects.emplace_back();
+        erase.table = "erase";
+        erase.users = {Uin(effect.getErase().getOwner())};
       } else if (effect.isTrimInbox()) {
         description.effects.push_back(Describe(effect.getTrimInbox()));
       } else {

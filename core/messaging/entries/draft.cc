@@ -12,7 +12,7 @@ namespace {
 
 // What a list element or struct costs around its bytes, rounded up: an estimate may be too high,
 // not too low.
-constexpr uint64_t kEntryBytes = 128;
+constexpr uint64_t kEntryBytes = 192;
 constexpr uint64_t kRowBytes = 80;
 constexpr uint64_t kTrimBytes = 96;
 constexpr uint64_t kIntentBytes = 192;
@@ -22,6 +22,7 @@ constexpr uint64_t kNumberBytes = 8;
 constexpr uint64_t kReportBytes = 64;
 constexpr uint64_t kPositionBytes = 24;
 constexpr uint64_t kAwayBytes = 32;
+constexpr uint64_t kNoteBytes = 80;
 
 }  // namespace
 
@@ -68,8 +69,9 @@ void Draft::TrimGroup(Uin group, uint64_t from, uint64_t through) {
 }
 
 void Draft::AddIntent(Intent intent, std::vector<Target> targets) {
-  bytes_ += kIntentBytes + intent.message.body.size() + intent.contact.text.size() +
-            intent.handle.name.size() + intent.handle.spelled.size() + intent.tail.bytes();
+  bytes_ += kIntentBytes + ContentBytes(intent.message) + intent.erasure.key.size() +
+            intent.contact.text.size() + intent.handle.name.size() + intent.handle.spelled.size() +
+            intent.tail.bytes();
   for (const Target& target : targets) bytes_ += kTargetBytes + kNumberBytes * target.users.size();
   intents_.push_back({std::move(intent), std::move(targets)});
 }
@@ -98,6 +100,28 @@ void Draft::SetReport(Report report) {
   report_ = std::move(report);
 }
 
+void Draft::Erase(ErasedRange range) {
+  bytes_ += kRowBytes + range.first.size() + range.end.size();
+  erased_.push_back(std::move(range));
+}
+
+void Draft::Note(FeedNote note) {
+  if (!records_feed_ || note.kind == AccountKind::kPartition) return;
+  bytes_ += kNoteBytes + note.row.size();
+  feed_.notes.push_back(std::move(note));
+}
+
+void Draft::NoteAfter(const Position& entry) {
+  if (!records_feed_) return;
+  const auto known = std::ranges::find(feed_.after, entry.stream, &Position::stream);
+  if (known != feed_.after.end()) {
+    known->seq = std::max(known->seq, entry.seq);
+    return;
+  }
+  bytes_ += kPositionBytes;
+  feed_.after.push_back(entry);
+}
+
 std::string Draft::Encode() const {
   // One segment that holds it all: one allocation, one copy.
   capnp::MallocMessageBuilder message(static_cast<unsigned>((bytes_ + kEntryBytes) / 8 + 1));
@@ -106,8 +130,8 @@ std::string Draft::Encode() const {
   entry.setWrittenAtMs(now_.count());
   entry.setIdsThrough(ids_through_);
 
-  auto effects =
-      entry.initEffects(static_cast<unsigned>(rows_.size() + copies_.size() + trims_.size()));
+  auto effects = entry.initEffects(
+      static_cast<unsigned>(rows_.size() + copies_.size() + trims_.size() + erased_.size()));
   unsigned next = 0;
   for (const Row& row : rows_) {
     auto put = effects[next++].initPut();
@@ -134,6 +158,13 @@ std::string Draft::Encode() const {
     FillStamp(trim.through, out.initThrough());
     out.setOfGroup(trim.of_group);
   }
+  for (const ErasedRange& range : erased_) {
+    auto out = effects[next++].initErase();
+    out.setOwner(range.owner.value());
+    out.setFirst(Data(range.first));
+    out.setEnd(Data(range.end));
+  }
+  if (has_notes() || !feed_.after.empty()) entry.setFeed(Data(EncodeFeedRow(feed_)));
 
   auto intents = entry.initIntents(static_cast<unsigned>(intents_.size()));
   for (unsigned i = 0; i < intents.size(); ++i) {

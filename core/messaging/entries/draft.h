@@ -13,6 +13,7 @@
 #include "core/arena.h"
 #include "core/ids.h"
 #include "core/messaging/entries/entry.h"
+#include "core/messaging/entries/erasure.h"
 #include "core/messaging/entries/intents.h"
 #include "core/messaging/model/rows.h"
 #include "core/time.h"
@@ -42,6 +43,15 @@ class Draft {
   // The stream of a dead region is read up to here.
   void Reconciled(StreamId tail, Seq seq);
   void SetReport(Report report);
+  void Erase(ErasedRange range);
+
+  // Until this is called, Note and NoteAfter do nothing.
+  void RecordFeed() { records_feed_ = true; }
+  // Adds an event to the change feed.
+  void Note(FeedNote note);
+  // The events of this entry, and of all later ones, follow that entry of another stream.
+  void NoteAfter(const Position& entry);
+  bool has_notes() const { return !feed_.notes.empty(); }
 
   bool empty() const { return bytes_ == 0; }
   // Estimate of the encoded size, a little too high; 0 when empty.
@@ -80,6 +90,9 @@ class Draft {
   std::vector<Row> rows_;
   std::vector<Copies> copies_;
   std::vector<Trim> trims_;
+  std::vector<ErasedRange> erased_;
+  bool records_feed_ = false;
+  FeedRow feed_{now_.count(), {}, {}};
   std::deque<Addressed> intents_;  // large: not moved when more come
   std::map<std::pair<Incarnation, StreamId>, Cursor> consumed_;
   std::map<StreamId, Seq> reconciled_;

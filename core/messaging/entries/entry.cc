@@ -14,6 +14,7 @@
 #include "core/config/config.h"
 #include "core/hashed_key.h"
 #include "core/messaging/entries/entry_bytes.h"
+#include "core/messaging/entries/erasure.h"
 #include "core/messaging/entries/intents.h"
 #include "core/messaging/entries/outruns.h"
 #include "core/messaging/entries/pending_places.h"
@@ -73,6 +74,9 @@ class Applier {
         case wire::Effect::TRIM_INBOX:
           RETURN_IF_ERROR(ApplyTrim(effect.getTrimInbox()));
           break;
+        case wire::Effect::ERASE:
+          RETURN_IF_ERROR(ApplyErase(effect.getErase()));
+          break;
         default:
           return Status::Corrupt("entry with an unknown kind of effect");
       }
@@ -81,7 +85,7 @@ class Applier {
     for (const auto position : entry.getReconciled()) ApplyReconciled(position);
     uint32_t index = 0;
     for (const auto intent : entry.getIntents()) {
-      if (intent.which() > wire::Intent::ACCEPTED) return Status::Corrupt("unknown kind of intent");
+      if (intent.which() > wire::Intent::ERASURE) return Status::Corrupt("unknown kind of intent");
       for (const auto target : intent.getTargets()) {
         RETURN_IF_ERROR(ApplyTarget(target, intent, index++));
       }
@@ -93,6 +97,7 @@ class Applier {
       batch_->Put(InboxEndKey(stream_.shard(), user), EncodeUserEnd(rows));
     }
     outruns_.Sweep([this](Uin user) { return HasCaughtUp(user); });
+    if (entry.hasFeed()) batch_->Put(FeedKey(stream_, seq_), View(entry.getFeed()));
     if (entry.hasReport()) RETURN_IF_ERROR(ApplyReport(entry.getReport()));
     return ApplyIdsThrough(entry.getIdsThrough());
   }
@@ -104,6 +109,10 @@ class Applier {
     const std::optional<Table> table = ReplicatedTableOf(key, stream_.shard());
     if (!table.has_value())
       return Status::Corrupt("entry with a key that does not belong to its shard");
+    if (IsOfDeleted(*table, key, value)) {
+      ++summary_->stale_rows;
+      return {};
+    }
     if (*table == Table::kInbox) {
       if (put.getDeleted()) return Status::Corrupt("entry that deletes an inbox item");
       if (IsLate(key, value)) {
@@ -133,6 +142,7 @@ class Applier {
     if (*table == Table::kGroupMessage && !put.getDeleted()) NoteSequenced(key, value);
     if (*table == Table::kAccount && !put.getDeleted()) NoteHome(key, value);
     if (*table == Table::kHandle) NoteReserved(key, value);
+    if (*table == Table::kMember) NoteMembership(key, put.getDeleted());
     const bool by_change = *table == Table::kContact || *table == Table::kConversation;
     if (by_change) NoteChange(key, before, stamp);
     if (*table == Table::kRecord) NoteRecordChange(key, before, stamp);
@@ -152,6 +162,29 @@ class Applier {
     if (*table == Table::kCounters) EndOf(OwnerOfKey(key)).counters = row;
     batch_->Put(key, row);
     return {};
+  }
+
+  // Returns whether the row comes late, after its account has been deleted.
+  bool IsOfDeleted(Table table, std::string_view key, std::string_view value) {
+    if (HOMEPORT_PLANTED("deleted-rows-return")) return false;
+    if (table == Table::kName) return IsRetiredBinding(store_, key, value);
+    return IsErasedTable(table) && IsOutrun(OwnerOfKey(key)) &&
+           IsDeleted(store_, context_.shards, OwnerOfKey(key));
+  }
+
+  Status ApplyErase(wire::Erase::Reader erase) {
+    if (const std::string key = UpkeepKey(UpkeepRow::kErasedAt); !store_.Get(key)) {
+      batch_->Put(key, EncodeNumber(static_cast<uint64_t>(summary_->written_at.count())));
+    }
+    return ApplyErasure(store_, context_.shards, stream_.shard(),
+                        {Uin(erase.getOwner()), std::string(View(erase.getFirst())),
+                         std::string(View(erase.getEnd()))},
+                        batch_);
+  }
+
+  void NoteMembership(std::string_view key, bool has_left) {
+    if (has_left) return batch_->Delete(MembershipKeyOf(key, context_.shards));
+    batch_->Put(MembershipKeyOf(key, context_.shards), "");
   }
 
   UserRows& EndOf(Uin user) {
@@ -229,7 +262,12 @@ class Applier {
     if (stamp <= ReadCounters(store_, stream_.shard(), user).counters.floor) return true;
     const auto item = DecodeInboxItem(value);
     const bool recalled = item.has_value() && item->recalled;  // which nothing undoes
-    return !recalled && store_.Get(key).has_value();
+    const auto stored = recalled ? std::nullopt : store_.Get(key);
+    if (!stored) return false;
+    const auto was = DecodeInboxItem(*stored);
+    const bool is_later_edit = item && item->message && was && was->message && !was->recalled &&
+                               item->message->revision > was->message->revision;
+    return !is_later_edit;
   }
   // The same of a group's messages, which go by stamps but for those that are trimmed.
   bool IsTrimmedLate(std::string_view key) {
@@ -582,7 +620,13 @@ class Digester {
 
 std::vector<TableDigest> DigestShard(const StoreView& store, ShardId shard) {
   std::vector<TableDigest> digests;
-  for (const Table table : kReplicatedTables) {
+  std::vector<Table> tables(kReplicatedTables.begin(), kReplicatedTables.end());
+  // Older versions do not know these tables, so they are listed only once they have rows.
+  for (const Table table : {Table::kClusterMark, Table::kRetiredName}) {
+    const std::string prefix = TablePrefix(shard, table);
+    if (store.Last(prefix, PrefixEnd(prefix))) tables.push_back(table);
+  }
+  for (const Table table : tables) {
     Digester digester;
     uint64_t rows = 0;
     const std::string prefix = TablePrefix(shard, table);

@@ -26,7 +26,8 @@ enum class IntentKind : uint8_t {
   kTell,
   kHandle,
   kTail,
-  kAccepted  // a message of a dead region's tail, wherever it goes
+  kAccepted,  // a message of a dead region's tail, wherever it goes
+  kErasure,
 };
 // One address of an intent.
 struct Target {
@@ -46,7 +47,20 @@ struct Receipt {
   Uin from;
   Mark read = {};
   Mark delivered = {};
+  Membership membership = {};  // If this is known, `from` is a group and the marks are unused.
 };
+// A step in the deletion of an account.
+struct Erasure {
+  enum class Step : uint8_t {
+    kRows = 0,    // To the account's home: erase its rows, from `key` on.
+    kName = 1,    // To the shard of its name: release the name that has `key`.
+    kMember = 2,  // To a group: remove the account from the members.
+  };
+  Step step = Step::kRows;
+  Uin account;
+  std::string key = {};
+};
+
 struct Intent {
   IntentKind kind = IntentKind::kDeliver;
   Message message;         // deliver, post, accepted; of a recall without a body
@@ -61,6 +75,7 @@ struct Intent {
   Receipt receipt = {};    // receipt
   HandleNews handle = {};  // handle
   TailNews tail = {};      // tail
+  Erasure erasure = {};
 };
 void FillTarget(const Target& target, wire::Target::Builder builder);
 Target ReadTarget(wire::Target::Reader from);
@@ -111,6 +126,7 @@ void FillIntent(const Intent& from, Builder to) {
       receipt.setFrom(from.receipt.from.value());
       FillMark(from.receipt.read, receipt.initRead());
       FillMark(from.receipt.delivered, receipt.initDelivered());
+      FillMembership(from.receipt.membership, receipt);
       return;
     }
     case IntentKind::kTell:
@@ -121,6 +137,12 @@ void FillIntent(const Intent& from, Builder to) {
       return FillTailNews(from.tail, to.initTail());
     case IntentKind::kAccepted:
       return FillMessage(from.message, to.initAccepted());
+    case IntentKind::kErasure: {
+      auto erasure = to.initErasure();
+      erasure.setStep(static_cast<uint8_t>(from.erasure.step));
+      erasure.setAccount(from.erasure.account.value());
+      return erasure.setKey(Data(from.erasure.key));
+    }
   }
 }
 
@@ -153,7 +175,7 @@ bool ReadIntent(Reader from, Intent* to) {
     to->kind = IntentKind::kReceipt;
     const auto receipt = from.getReceipt();
     to->receipt = {Uin(receipt.getFrom()), ReadMark(receipt.getRead()),
-                   ReadMark(receipt.getDelivered())};
+                   ReadMark(receipt.getDelivered()), ReadMembership(receipt.getMembership())};
   } else if (from.isTell()) {
     to->kind = IntentKind::kTell;
   } else if (from.isHandle()) {
@@ -165,6 +187,11 @@ bool ReadIntent(Reader from, Intent* to) {
   } else if (from.isAccepted()) {
     to->kind = IntentKind::kAccepted;
     to->message = ReadMessage(from.getAccepted());
+  } else if (from.isErasure()) {
+    to->kind = IntentKind::kErasure;
+    const auto erasure = from.getErasure();
+    to->erasure = {static_cast<Erasure::Step>(erasure.getStep()), Uin(erasure.getAccount()),
+                   std::string(View(erasure.getKey()))};
   } else {
     return false;
   }

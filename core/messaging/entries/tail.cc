@@ -21,7 +21,7 @@ bool TailNews::HasAccount() const {
 uint64_t TailNews::bytes() const {
   uint64_t bytes = 0;
   for (const TailRow& row : rows) bytes += kRowBytes + row.key.size() + row.value.size();
-  for (const Message& message : messages) bytes += kMessageBytes + message.body.size();
+  for (const Message& message : messages) bytes += kMessageBytes + ContentBytes(message);
   return bytes;
 }
 

@@ -169,7 +169,8 @@ Residence DraftedView::ResidenceOf(Uin uin) {
   const Residence residence{{account->home, account->epoch, true, account->adopted},
                             account->kind,
                             account->owner,
-                            inherited};
+                            inherited,
+                            account->is_deleted};
   const bool is_served =
       account->home == options_.self && account->adopted && shard == options_.shard;
   // A draft may hide the row of a later home, which stays when it is applied.

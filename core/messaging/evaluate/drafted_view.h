@@ -42,6 +42,7 @@ struct Residence {
   AccountKind kind = AccountKind::kUser;
   Uin owner = {};          // of a group that has one
   bool inherited = false;  // its record still names a dead region
+  bool is_deleted = false;
 };
 
 // Members of one group by the address their messages go to, ascending; users ascending within one.

@@ -22,11 +22,17 @@ CommandResult Evaluator::Impl::operator()(const ClaimName& command) {
   }
   std::string key = NameKey(shard(), command.kind, command.name);
   CommandResult result;
-  if (const auto bytes = view.FindLive(key); bytes.has_value()) {
-    result.uin = DecodeName(*bytes).value_or(Uin());
-    return result;
+  const std::optional<Row> bound = view.Find(key);
+  if (bound) {
+    result.uin = DecodeName(bound->value).value_or(Uin());
+    if (!view.ResidenceOf(result.uin).is_deleted) return result;
   }
-  Put(key, {{}, kFirst}, EncodeName(command.kind, command.uin));
+  if (view.ResidenceOf(command.uin).is_deleted) return Refused(WasDeleted(command.uin));
+  if (bound) ReleaseName(*this, {Erasure::Step::kName, result.uin, key});
+  // The new binding must win in a region that still has that of a deleted account.
+  const Version version =
+      bound ? bound->stamp.version + 1 : kFirst + FindRetiredName(view.store(), key).accounts;
+  Put(key, {{}, version}, EncodeName(command.kind, command.uin));
   result.uin = command.uin;
   result.changed = true;
   return result;
@@ -54,6 +60,10 @@ CommandResult Evaluator::Impl::Create(AccountInfo account) {
   result.uin = uin;
   if (const auto bytes = view.FindLive(key); bytes.has_value()) {
     const auto existing = DecodeAccount(*bytes);
+    if (existing.has_value() && existing->is_deleted) {
+      return Refused(
+          Status::Taken(uin, WasDeleted(uin).message() + "; try again with a fresh uin"));
+    }
     if (existing.has_value() && existing->kind == account.kind && existing->name == account.name) {
       if (existing->owner == account.owner) return result;
       return Refused(Status::Taken(
@@ -66,7 +76,9 @@ CommandResult Evaluator::Impl::Create(AccountInfo account) {
   }
   if (account.created_at_ms == 0) account.created_at_ms = now_ms();
   account.epoch = birth.epoch;
-  Put(key, {account.epoch, NextAccountVersion(uin)}, EncodeAccount(account));
+  const Stamp stamp{account.epoch, NextAccountVersion(uin)};
+  Put(key, stamp, EncodeAccount(account));
+  draft->Note(NoteOfRow(FeedType::kAccountCreated, account.kind, key, stamp));
   view.AccountDrafted(uin);
   if (account.owner != Uin()) {
     bool added = false;
@@ -152,6 +164,7 @@ Status Evaluator::Impl::CheckServed(Uin uin, AccountKind kind, std::string_view 
   if (residence.kind != kind) {
     return Status::BadRequest(fmt::format("account {} is not a {}", uin.value(), what));
   }
+  if (residence.is_deleted) return WasDeleted(uin);
   if (residence.inherited) RecordHome(uin, residence.at.epoch);
   return {};
 }

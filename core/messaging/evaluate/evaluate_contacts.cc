@@ -76,6 +76,7 @@ CommandResult Evaluator::Impl::ChangeContact(
 }
 
 CommandResult Evaluator::Impl::operator()(const AskContact& command) {
+  if (view.ResidenceOf(command.peer).is_deleted) return Refused(WasDeleted(command.peer));
   if (CheckContact(command.user, command.peer).ok() && Blocks(command.peer, command.user)) {
     return Refused(Status::Refused("the receiver blocks the sender"));
   }
@@ -110,6 +111,10 @@ void Evaluator::Impl::LearnContact(Uin user, const ContactChange& change) {
   if (stranger_asks && view.CountersOf(user).contact_rows >= kContactsMax / 2) return;
   if (!Learn(&contact, change.half)) return;
   if (change.half.wants) contact.text = contact.blocked ? "" : change.text;
+  if (change.half == kHalfOfDeleted) {
+    contact.text.clear();
+    ConfirmDeletion(*this, change.from);
+  }
   // So the user's own request may have been dropped there: the peer's row, which came with this
   // intent, tells. If the request is only on its way, it is learned once all the same.
   const Stamp heard = FindContact(change.from, user).value_or(Contact{}).peers.at;

@@ -179,7 +179,7 @@ Evaluator::Sweep Evaluator::TrimInboxes(Uin after) {
     const Residence residence = impl_->view.ResidenceOf(owner);
     const bool served =
         residence.at.known && residence.at.adopted && residence.at.home == impl_->options.self;
-    if (served) {
+    if (served && !residence.is_deleted && !impl_->options.messaging.keeps_history) {
       const size_t left = kItemsPerSweep - items;
       items += residence.kind == AccountKind::kUser ? impl_->TrimInbox(owner, left)
                                                     : impl_->TrimGroup(owner, left);

@@ -10,6 +10,22 @@ namespace {
 // Of what one fan-out parks in one entry; a queue's entry has 4 MiB at most.
 constexpr uint64_t kFanoutParkedBytesMax = 1 << 20;
 
+void WriteMember(Evaluator::Impl& shard, Uin group, Uin user, bool is_member) {
+  const Residence residence = shard.view.ResidenceOf(group);
+  const std::string key = MemberKey(shard.shard(), group, user);
+  const Stamp stamp{residence.at.epoch, shard.NextAccountVersion(group)};
+  if (is_member) {
+    shard.Put(key, stamp, EncodeMember(shard.now_ms()));
+  } else {
+    shard.Delete(key, stamp);
+  }
+  const FeedType type = is_member ? FeedType::kMemberAdded : FeedType::kMemberRemoved;
+  shard.draft->Note(NoteOfRow(type, AccountKind::kGroup, key, stamp));
+  if (shard.has_chat_format && residence.owner == Uin()) {
+    SendMembership(shard, group, user, {stamp, is_member});
+  }
+}
+
 }  // namespace
 
 // Groups: members, owners, events, and messages to all of them.
@@ -18,6 +34,7 @@ constexpr uint64_t kFanoutParkedBytesMax = 1 << 20;
 
 Status Evaluator::Impl::CheckMember(Uin user) {
   const Residence residence = view.ResidenceOf(user);
+  if (residence.is_deleted) return WasDeleted(user);
   if (residence.at.home != Incarnation() && residence.kind == AccountKind::kUser) return {};
   return Status::BadRequest(fmt::format("{} is not a user", user.value()));
 }
@@ -33,8 +50,7 @@ Status Evaluator::Impl::AddTo(Uin group, Uin user, bool* changed) {
   }
   const HomeOf at = view.ResidenceOf(user).at;
   members.Add(user, {at.home, ShardOf(user, options.shards), at.epoch});
-  Put(MemberKey(shard(), group, user),
-      {view.ResidenceOf(group).at.epoch, NextAccountVersion(group)}, EncodeMember(now_ms()));
+  WriteMember(*this, group, user, /*is_member=*/true);
   *changed = true;
   return {};
 }
@@ -48,8 +64,7 @@ Status Evaluator::Impl::CheckMayLeave(Uin group, Uin user) {
 
 void Evaluator::Impl::RemoveFrom(Uin group, Uin user) {
   view.MembersOf(group).Remove(user);
-  Delete(MemberKey(shard(), group, user),
-         {view.ResidenceOf(group).at.epoch, NextAccountVersion(group)});
+  WriteMember(*this, group, user, /*is_member=*/false);
 }
 
 CommandResult Evaluator::Impl::operator()(const JoinGroup& command) {
@@ -68,6 +83,11 @@ CommandResult Evaluator::Impl::operator()(const JoinGroup& command) {
   }
   result.status = AddTo(command.group, command.user, &result.changed);
   if (result.changed) PostEvent(command.group, command.user, {GroupEventKind::kJoined, {}, {}});
+  // An owner who had left the group may have been deleted since.
+  if (const Uin owner = view.ResidenceOf(command.group).owner;
+      result.changed && owner != Uin() && view.ResidenceOf(owner).is_deleted) {
+    RemoveDeletedMember(*this, command.group, owner);
+  }
   return result;
 }
 
@@ -98,8 +118,11 @@ AccountInfo Evaluator::Impl::FindGroup(Uin group) const {
 void Evaluator::Impl::PutChanged(AccountInfo account) {
   account.changed = {};
   account.changed_at_ms = now_ms();
-  Put(AccountKey(shard(), account.uin), {account.epoch, NextAccountVersion(account.uin)},
-      EncodeAccount(account));
+  const std::string key = AccountKey(shard(), account.uin);
+  const Stamp stamp{account.epoch, NextAccountVersion(account.uin)};
+  Put(key, stamp, EncodeAccount(account));
+  const FeedType type = account.is_deleted ? FeedType::kAccountDeleted : FeedType::kAccountUpdated;
+  draft->Note(NoteOfRow(type, account.kind, key, stamp));
   view.AccountDrafted(account.uin);
 }
 
@@ -289,10 +312,14 @@ void Evaluator::Impl::FanOut(Uin group, uint64_t group_seq, Uin without) {
 void Evaluator::Impl::PostToGroup(Uin group, const Residence& residence, const Intent& post) {
   const Message& message = post.message;
   std::string key = RememberedKeyOf(group, message.sender, message.client_message);
-  if (view.FindLive(key).has_value()) return;
+
   // Accepted by a home that did not know yet.
   const bool accepted = post.kind == IntentKind::kAccepted;
   if (!accepted && residence.owner != Uin() && !view.MembersOf(group).Contains(message.sender)) {
+    return;
+  }
+  if (view.FindLive(key).has_value()) {
+    ApplyEdit(*this, key, message, post.to_sender);
     return;
   }
   const MastershipEpoch epoch = residence.at.epoch;
@@ -302,7 +329,14 @@ void Evaluator::Impl::PostToGroup(Uin group, const Residence& residence, const I
                           .message = message,
                           .at_ms = now_ms(),
                           .to_sender = post.to_sender}));
-  Put(key, {epoch, kFirst}, EncodeRemembered({message.id, now_ms(), group_seq}));
+  Put(key, {epoch, kFirst},
+      EncodeRemembered({.message = message.id,
+                        .at_ms = now_ms(),
+                        .group_seq = group_seq,
+                        .revision = message.revision,
+                        .first_epoch = epoch}));
+  draft->Note(NoteOfMessage(FeedType::kMessageCreated, group, AccountKind::kGroup,
+                            {epoch, Version(group_seq)}, message));
   FanOut(group, group_seq, post.to_sender ? Uin() : message.sender);
 }
 
@@ -349,6 +383,11 @@ void Evaluator::Impl::TakeFanout(const AddressedIntent& in, const Origin& origin
         elsewhere[{residence.at.home, residence.at.epoch}].push_back(user);
         break;
       case Verdict::kHere: {
+        if (residence.is_deleted) {
+          TakeForDeleted(*this, user, in.intent);
+          break;
+        }
+
         if (in.intent.again && !IsFirstCopy(user, residence, in.intent)) break;
         Copies& copies = here[residence.at.epoch];
         copies.users.push_back(user);
@@ -373,6 +412,13 @@ void Evaluator::Impl::TakeFanout(const AddressedIntent& in, const Origin& origin
   Intent next = in.intent;
   next.again = true;
   draft->AddIntent(std::move(next), std::move(targets));
+}
+
+void SendMembership(Evaluator::Impl& shard, Uin group, Uin user, const Membership& membership) {
+  Intent intent;
+  intent.kind = IntentKind::kReceipt;
+  intent.receipt = {.from = group, .membership = membership};
+  shard.SendTo(user, std::move(intent));
 }
 
 }  // namespace homeport::core

@@ -566,7 +566,8 @@ void Evaluator::Impl::ServeInheritedOwners() {
   GoOn(&inherited_owners, Table::kOwnedHandles, [this](const std::string& key) {
     const Uin owner = OwnerOfKey(key);
     const Residence residence = view.ResidenceOf(owner);
-    if (residence.at.home != options.self || !residence.inherited) return true;
+    if (residence.at.home != options.self || !residence.inherited || residence.is_deleted)
+      return true;
     return CheckServed(owner, residence.kind, NounOf(residence.kind)).ok();
   });
 }

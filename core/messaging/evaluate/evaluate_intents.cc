@@ -29,6 +29,9 @@ Verdict Evaluator::Impl::Judge(Uin uin, const Residence& residence, MastershipEp
 
 void Evaluator::Impl::Take(const AddressedIntent& in, const Origin& origin) {
   if (in.intent.kind == IntentKind::kFanout) return TakeFanout(in, origin);
+  if (in.intent.kind == IntentKind::kErasure && in.intent.erasure.step == Erasure::Step::kName) {
+    return ReleaseName(*this, in.intent.erasure);
+  }
   if (in.intent.kind == IntentKind::kUnpark) {
     for (const Uin uin : in.target.users) {
       if (IsMine(uin)) Unpark(uin);
@@ -58,10 +61,19 @@ void Evaluator::Impl::TakeMessage(Uin to, MastershipEpoch behind, const Intent& 
     case Verdict::kHere:
       break;
   }
+  if (residence.is_deleted) return TakeForDeleted(*this, to, intent);
   if (intent.kind == IntentKind::kTail) return LearnTail(to, intent.tail);
   if (intent.kind == IntentKind::kHandle) return LearnHandle(to, intent.handle);
   if (residence.kind == AccountKind::kPartition) return;
   const bool is_group = residence.kind == AccountKind::kGroup;
+  if (intent.kind == IntentKind::kErasure) {
+    if (intent.erasure.step == Erasure::Step::kRows) {
+      if (CheckServed(to, residence.kind, "account").ok()) BeginDeletion(*this, to);
+      return;
+    }
+    if (is_group) RemoveDeletedMember(*this, to, intent.erasure.account);
+    return;
+  }
   if (intent.kind == IntentKind::kContact) {
     if (!is_group) LearnContact(to, intent.contact);
     return;

@@ -25,6 +25,7 @@ Status Evaluator::Impl::CheckReceiver(const SendMessage& command, const Residenc
     return Status::BadRequest(
         fmt::format("account {} is a {}", command.to.value(), command.to_group ? "user" : "group"));
   }
+  if (to.is_deleted) return WasDeleted(command.to);
   if (IsHandlePartition(command.to)) {
     return Status::BadRequest(fmt::format("{} is neither a user nor a group", command.to.value()));
   }
@@ -63,10 +64,8 @@ Uin Evaluator::Impl::SentTo(Uin user, const Message& message) {
 }
 
 CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
-  if (command.body.size() > kBodyBytesMax) {
-    return Refused(Status::TooLarge(
-        kBodyBytesMax, fmt::format("a message body may have at most {} bytes, but this one has {}",
-                                   kBodyBytesMax, command.body.size())));
+  if (Status bad = CheckContent(*this, command.body, command.content_type); !bad.ok()) {
+    return Refused(std::move(bad));
   }
   if (Status bad = CheckServed(command.from, AccountKind::kUser, "user"); !bad.ok()) {
     return Refused(std::move(bad));
@@ -79,6 +78,9 @@ CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
     if (has_other_recipient || !IsRetryOf(first->fingerprint, fingerprint)) {
       return Refused(KeyWasUsed(
           command, has_other_recipient ? "to a different recipient" : "with a different body"));
+    }
+    if (first->revision == Stamp() && first->content_type != command.content_type) {
+      return Refused(KeyWasUsed(command, "with a different content type"));
     }
     result.message = first->message;
     return result;
@@ -105,12 +107,14 @@ CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
                             : Message{MessageId(NewId()), command.from, command.client_message,
                                       now_ms(),           {},           epoch};
   intent.message.body = command.body;
+  intent.message.content_type = command.content_type;
   result.message = intent.message.id;
   result.changed = true;
   Remembered sent{result.message, now_ms(), 0, command.to};
   sent.fingerprint = fingerprint;
+  sent.content_type = command.content_type;
   // Also for one device alone: it may not be what this was sent from, and others may follow it.
-  if (!view.CountersOf(command.from).devices.empty()) {
+  if (!view.CountersOf(command.from).devices.empty() || options.messaging.keeps_history) {
     sent.to_sender = intent.to_sender = command.to_group;
     const bool to_itself = command.to == command.from;  // it is delivered there
     if (!command.to_group && !to_itself) {
@@ -125,16 +129,27 @@ CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
 void Evaluator::Impl::DeliverToUser(Uin user, const Residence& residence, const Message& message,
                                     bool accepted) {
   std::string key = RememberedKeyOf(user, message.sender, message.client_message);
-  if (view.FindLive(key).has_value()) return;
+
   // Accepted by a home that did not know yet.
   if (!accepted && Blocks(user, message.sender)) return;
+  if (view.FindLive(key).has_value()) {
+    ApplyEdit(*this, key, message, /*to_sender=*/false);
+    return;
+  }
   const MastershipEpoch epoch = residence.at.epoch;
   const Stamp stamp{epoch, Version(++view.InboxVersionOf(user))};
   InboxItem item{message, {}, 0, now_ms()};
   item.to = SentTo(user, message);
   // Evaluation reads it only once it is applied, so it goes past the view.
   draft->Put(InboxKey(shard(), user, stamp), stamp, EncodeInboxItem(item));
-  Put(key, {epoch, kFirst}, EncodeRemembered({message.id, now_ms(), 0, {}, stamp.version.value()}));
+  Put(key, {epoch, kFirst},
+      EncodeRemembered({.message = message.id,
+                        .at_ms = now_ms(),
+                        .inbox_version = stamp.version.value(),
+                        .revision = message.revision,
+                        .first_epoch = epoch}));
+  if (item.to != Uin()) return;  // The recipient's copy is the one in the feed.
+  draft->Note(NoteOfMessage(FeedType::kMessageCreated, user, AccountKind::kUser, stamp, message));
 }
 
 }  // namespace homeport::core

@@ -14,17 +14,6 @@ namespace {
 // Some are left for who registers after very many takeovers.
 constexpr uint16_t kDeviceNumbersEnd = 60'000;
 
-// Where this store has every stream of the shard.
-std::vector<Position> AppliedOfShard(const StoreView& store, ShardId shard) {
-  std::vector<Position> positions;
-  const std::string prefix = TablePrefix(shard, Table::kApplied);
-  store.Scan(prefix, PrefixEnd(prefix), [&](std::string_view key, std::string_view value) {
-    positions.push_back({StreamOfAppliedKey(key), Seq(DecodeNumber(value))});
-    return true;
-  });
-  return positions;
-}
-
 // For a row that says anew where the account lives, and nothing else.
 std::optional<AccountInfo> RecordOf(const std::optional<Row>& row) {
   if (!row.has_value() || row->deleted) return std::nullopt;
@@ -70,7 +59,7 @@ CommandResult Evaluator::Impl::operator()(const MoveHome& command) {
   account->home = command.to;
   ++account->epoch.move;
   account->adopted = false;
-  account->deps = AppliedOfShard(view.store(), shard());
+  account->deps = AppliedPositions(view.store(), shard());
   Put(key, {account->epoch, version}, EncodeAccount(*account));
   view.AccountDrafted(uin);
   result.changed = true;
@@ -98,7 +87,7 @@ void Evaluator::Impl::RecordHome(Uin uin, MastershipEpoch epoch) {
   account->home = options.self;
   account->epoch = epoch;
   account->adopted = true;
-  account->deps = AppliedOfShard(view.store(), shard());
+  account->deps = AppliedPositions(view.store(), shard());
   SkipForgottenDevices(*account);
   Put(key, {epoch, NextAccountVersion(uin)}, EncodeAccount(*account));
   view.AccountDrafted(uin);
@@ -144,11 +133,13 @@ Evaluator::Adoption Evaluator::Impl::Adopt(Uin uin) {
     SkipForgottenDevices(*account);
   }
   // After a restart it is not served before this store is here again.
-  account->deps = AppliedOfShard(view.store(), shard());
+  account->deps = AppliedPositions(view.store(), shard());
   if (IsHandlePartition(uin)) owned_names = {};  // its former home may not have asked about all
   const Version version = NextAccountVersion(uin);
   Put(key, {account->epoch, version}, EncodeAccount(*account));
   view.AccountDrafted(uin);
+  for (const Position& entry : account->deps) draft->NoteAfter(entry);
+  draft->Note(NoteOfRow(FeedType::kAccountMoved, account->kind, key, {account->epoch, version}));
   ClaimAnew(uin);
   Unpark(uin);
   return {true, {}};

@@ -25,6 +25,7 @@ bool MayGo(IntentKind kind) {
     case IntentKind::kTell:
     case IntentKind::kHandle:
     case IntentKind::kTail:
+    case IntentKind::kErasure:
       return false;
   }
   return false;
@@ -62,9 +63,17 @@ std::vector<std::string> Evaluator::Impl::NextOld(
 
 // A client message id that comes again after that is a new message. What a dead region had beyond
 // the cut may come again whenever its disks are back, and nothing here tells that all of it has
-// come: after a takeover all is remembered.
+// come, so the rows from around a failover, and those of its tail's messages, are kept for good.
 size_t Evaluator::Impl::ForgetOldMessages(WallMs keep) {
-  if (view.takeovers().count() > 0) return 0;
+  const uint32_t failovers = view.takeovers().count();
+  const int64_t needed_ms = NeededByTailsUntil(view.store(), options.messaging, shard(), failovers);
+  if (needed_ms == INT64_MAX) {
+    const std::string mark = FailoverMarkKey(shard(), failovers, options.self);
+    if (has_chat_format && !view.FindLive(mark)) {
+      Put(mark, {{}, kFirst}, EncodeNumber(static_cast<uint64_t>(now_ms())));
+    }
+    return 0;
+  }
   const int64_t before_ms = CutoffMs(keep);
   // The sender's home forgets last: else it would accept anew what a receiver's home still drops.
   const int64_t own_before_ms = CutoffMs(2 * keep);
@@ -72,7 +81,8 @@ size_t Evaluator::Impl::ForgetOldMessages(WallMs keep) {
   for (const std::string& key :
        NextOld(Table::kRemembered, &old_remembered_from, [&](std::string_view value) {
          const auto remembered = DecodeRemembered(value);
-         return remembered.has_value() &&
+         return remembered.has_value() && remembered->at_ms > needed_ms &&
+                !view.takeovers().IsDead(BirthIncarnation(Uin(remembered->message.value()))) &&
                 remembered->at_ms <= (remembered->to != Uin() ? own_before_ms : before_ms);
        })) {
     const HomeOf at = view.ResidenceOf(OwnerOfKey(key)).at;
@@ -106,9 +116,7 @@ size_t Evaluator::Impl::DropOldParked(int64_t before_ms) {
 }
 
 bool Evaluator::Impl::RemoveOld() {
-  const MessagingOptions& messaging = options.messaging;
-  const auto keep =
-      std::max({messaging.device_gone_after, messaging.inbox_retention, messaging.recall_within});
+  const auto keep = options.messaging.RetryWindow();
   const size_t removed = ForgetOldMessages(keep) + DropOldParked(CutoffMs(keep));
   // The rows of all regions are looked at, and only those that are served here removed.
   return removed >= kRowsMax / 16;

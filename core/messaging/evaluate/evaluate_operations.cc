@@ -102,4 +102,16 @@ uint64_t Evaluator::Impl::NextJournalNumber() {
   return ++last_journal;
 }
 
+CommandResult Evaluate(Evaluator::Impl& shard, const EnableFormat& command) {
+  if (command.format != kChatFormat) {
+    return Refused(
+        Status::BadRequest(fmt::format("this version cannot enable format {}", command.format)));
+  }
+  CommandResult result;
+  result.changed = !shard.view.FindLive(FormatKey()).has_value();
+  // Every region would write the same row.
+  if (result.changed) shard.Put(FormatKey(), {{}, Version(command.format)}, "");
+  return result;
+}
+
 }  // namespace homeport::core

@@ -17,7 +17,8 @@ constexpr size_t kLookedBackMax = 100;
 
 // A message of somebody else's, or the reader's note to itself.
 bool IsReceived(const std::optional<InboxItem>& item) {
-  return item.has_value() && item->message.has_value() && item->to == Uin() && !item->is_recall;
+  return item.has_value() && item->message.has_value() && item->to == Uin() && !item->is_recall &&
+         !item->is_edit;
 }
 
 bool Raise(Mark* mark, const Mark& to) {
@@ -73,7 +74,7 @@ Result<Mark> Evaluator::Impl::MarkAt(Uin user, Uin with, const Stamp& at) const 
     return mark;
   }
   // A recall has the id of an older message, which says too little.
-  if (!of_group && !item->is_recall) mark.message = item->message->id;
+  if (!of_group && !item->is_recall && !item->is_edit) mark.message = item->message->id;
   return mark;
 }
 
@@ -132,6 +133,12 @@ void Evaluator::Impl::LearnReceipt(Uin user, const Receipt& receipt) {
   if (Blocks(receipt.from, user) || Blocks(user, receipt.from)) return;
   const std::optional<Conversation> known = FindConversation(user, receipt.from);
   Conversation conversation = known.value_or(Conversation());
+  if (receipt.membership.at > conversation.membership.at) {
+    conversation.membership = receipt.membership;
+    if (receipt.membership.at == kLastStamp) ConfirmDeletion(*this, receipt.from);
+    PutConversation(user, receipt.from, conversation, !known.has_value());
+    return;
+  }
   const bool read = Raise(&conversation.peers_read, receipt.read);
   // What was read was delivered.
   const Mark& newest = receipt.read.at > receipt.delivered.at ? receipt.read : receipt.delivered;

@@ -7,7 +7,7 @@
 namespace homeport::core {
 namespace {
 
-// A remembered row's second and last value.
+// The version of a remembered row whose recall has come before its message.
 constexpr Version kRecalled{2};
 
 Message WithoutBody(const Message& message) {
@@ -55,15 +55,16 @@ void Evaluator::Impl::TakeBack(Uin user, ClientMessageId client_message, Remembe
   const std::optional<Row> row = view.Find(key);
   CHECK(row.has_value(), "what is taken back was sent", user, client_message);
   sent.recalled = true;
-  Put(key, {view.ResidenceOf(user).at.epoch, kRecalled}, EncodeRemembered(sent));
+  Put(key, NextStamp(key, user), EncodeRemembered(sent));
+  DropEditNotice(*this, user, sent, user);
+  const Stamp place = sent.PositionIn(row->stamp);
   Intent intent;
   intent.kind = IntentKind::kRecall;
   intent.message = {sent.message, user, client_message, sent.at_ms, {}};
   // Of a message that came with a dead region's tail the row is younger than the message.
-  intent.message.epoch = std::min(row->stamp.epoch, recalled_in);
+  intent.message.epoch = std::min(place.epoch, recalled_in);
   intent.to_sender = sent.to_sender;
   if (sent.inbox_version != 0) {
-    const Stamp place{row->stamp.epoch, Version(sent.inbox_version)};
     RecallItem(user, place, sent.at_ms, intent.message, sent.to);
   }
   SendTo(sent.to, std::move(intent));
@@ -84,7 +85,8 @@ std::optional<std::pair<Remembered, Stamp>> Evaluator::Impl::MarkRecalled(
   }
   if (!remembered.has_value() || remembered->recalled) return std::nullopt;
   remembered->recalled = true;
-  Put(key, {residence.at.epoch, kRecalled}, EncodeRemembered(*remembered));
+  Put(key, NextStamp(key, owner), EncodeRemembered(*remembered));
+  DropEditNotice(*this, owner, *remembered, message.sender);
   return std::make_pair(*remembered, row->stamp);
 }
 
@@ -104,6 +106,8 @@ void Evaluator::Impl::RecallItem(Uin user, const Stamp& place, int64_t at_ms,
   item.recalled = false;
   item.is_recall = true;
   draft->Put(InboxKey(shard(), user, next), next, EncodeInboxItem(item));
+  if (to != Uin()) return;
+  draft->Note(NoteOfMessage(FeedType::kMessageRecalled, user, AccountKind::kUser, next, message));
 }
 
 void Evaluator::Impl::RecallFromInbox(Uin user, const Residence& residence,
@@ -111,7 +115,7 @@ void Evaluator::Impl::RecallFromInbox(Uin user, const Residence& residence,
   const auto marked = MarkRecalled(user, residence, message);
   if (!marked.has_value()) return;
   const auto& [remembered, stamp] = *marked;
-  const Stamp place{stamp.epoch, Version(remembered.inbox_version)};
+  const Stamp place = remembered.PositionIn(stamp);
   RecallItem(user, place, remembered.at_ms, message, SentTo(user, message));
 }
 
@@ -138,6 +142,8 @@ void Evaluator::Impl::RecallFromGroup(Uin group, const Residence& residence, con
   recall.to_sender = intent.to_sender;
   draft->Put(GroupMessageKey(shard(), group, group_seq), {epoch, Version(group_seq)},
              EncodeGroupMessage(recall));
+  draft->Note(NoteOfMessage(FeedType::kMessageRecalled, group, AccountKind::kGroup,
+                            {epoch, Version(group_seq)}, message));
   FanOut(group, group_seq, intent.to_sender ? Uin() : message.sender);
 }
 

@@ -93,6 +93,10 @@ CommandResult Evaluator::Impl::ChangeRecord(Uin user, std::string_view table, st
   } else {
     Delete(row_key, stamp);
   }
+  if (!revokes) {
+    const FeedType type = value ? FeedType::kRecordPut : FeedType::kRecordDeleted;
+    draft->Note(NoteOfRow(type, AccountKind::kUser, row_key, stamp));
+  }
   result.changed = true;
   result.version = stamp;
   return result;

@@ -103,7 +103,12 @@ void Evaluator::Impl::CopyRow(TailRow row, const Takeover& death, WallMs written
     if (row.deleted) return Delete(row.key, row.stamp);
     return Put(row.key, row.stamp, row.value);
   }
-  if (!here.has_value()) return Put(row.key, row.stamp, row.value);
+  if (IsRetiredBinding(view.store(), row.key, row.value)) return;
+  if (!here)
+    row.stamp.version =
+        std::max(row.stamp.version, kFirst + FindRetiredName(view.store(), row.key).accounts);
+  // A higher stamp shows that the failed region had deleted the name's earlier account.
+  if (!here.has_value() || here->stamp < row.stamp) return Put(row.key, row.stamp, row.value);
   const Uin bound = DecodeName(here->value).value_or(Uin());
   const Uin wanted = DecodeName(row.value).value_or(Uin());
   if (bound == wanted || wanted == Uin()) return;
@@ -129,7 +134,12 @@ void Evaluator::Impl::LearnTail(Uin owner, const TailNews& news) {
   if (residence.inherited) RecordHome(owner, residence.at.epoch);
   for (const Message& message : news.messages) SendFromTail(owner, message, news);
   for (const TailRow& row : news.rows) {
-    if (is_its(row)) LearnRow(owner, row, news);
+    if (!is_its(row)) continue;
+    // A deletion wins over everything that has happened since the failover.
+    const auto account =
+        TableOf(row.key) == Table::kAccount ? DecodeAccount(row.value) : std::nullopt;
+    if (account && account->is_deleted) return BeginDeletion(*this, owner);
+    LearnRow(owner, row, news);
   }
 }
 
@@ -141,6 +151,9 @@ void Evaluator::Impl::CreateFromTail(Uin owner, const TailRow& row, uint32_t tak
   account->adopted = true;
   account->deps.clear();
   account->changed = {};
+  // It was created and deleted in the tail. It needs a name until LearnTail deletes it.
+  if (std::exchange(account->is_deleted, false))
+    account->name = "deleted " + std::to_string(owner.value());
   const Uin first_member = account->owner;
   if (!Create(std::move(*account)).status.ok()) return;
   // What comes next of the tail changes these, and nobody else has.
@@ -154,20 +167,27 @@ void Evaluator::Impl::CreateFromTail(Uin owner, const TailRow& row, uint32_t tak
 // what its receiver or its group has changed since does not undo that.
 void Evaluator::Impl::SendFromTail(Uin sender, const Message& message, const TailNews& news) {
   std::string key = RememberedKeyOf(sender, kSentByOwner, message.client_message);
-  // Its client has sent it again, or another tail had it.
-  if (FindRemembered(key).has_value()) return;
+  Intent intent;
+  intent.kind = IntentKind::kAccepted;
+  intent.message = message;
+  // Its client has sent it again, or another tail had it; or this is an edit of it.
+  if (const auto sent = FindRemembered(key)) {
+    intent.to_sender = sent->to_sender;
+    if (ApplyEdit(*this, key, message, sent->to_sender)) SendTo(sent->to, std::move(intent));
+    return;
+  }
   std::optional<Remembered> remembered;
   for (const TailRow& row : news.rows) {
     if (row.key == key) remembered = DecodeRemembered(row.value);
   }
   if (!remembered.has_value()) return;
   remembered->recalled = false;  // the row that says so comes next
+  remembered->revision = message.revision;
+  remembered->first_epoch = view.ResidenceOf(sender).at.epoch;
+  remembered->notice = {};
   const Uin to = remembered->to;
   if (remembered->inbox_version != 0) remembered->inbox_version = PutSent(message, to).value();
   Put(key, {view.ResidenceOf(sender).at.epoch, kFirst}, EncodeRemembered(*remembered));
-  Intent intent;
-  intent.kind = IntentKind::kAccepted;
-  intent.message = message;
   intent.to_sender = remembered->to_sender;
   SendTo(to, std::move(intent));
 }
@@ -178,6 +198,9 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
       return LearnRecall(owner, row);
     case Table::kExecuted:
       return LearnExecuted(owner, row);
+    case Table::kMember:
+      if (view.ResidenceOf(UserOfMemberKey(row.key)).is_deleted) return;
+      break;
     case Table::kDevice:
       return TakeDevice(owner, row, news);
     case Table::kGroupMessage:

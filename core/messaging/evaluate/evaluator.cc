@@ -30,6 +30,9 @@ void Evaluator::Begin(WallMs now) {
   CHECK(draft_empty(), "one entry is open at a time");
   impl_->view.OpenEntry();
   impl_->draft.emplace(now);
+  const MessagingOptions& messaging = impl_->options.messaging;
+  impl_->has_chat_format = impl_->has_chat_format || HasChatFormat(impl_->view.store(), messaging);
+  if (impl_->has_chat_format && messaging.feed_retention.count() > 0) impl_->draft->RecordFeed();
 }
 
 CommandResult Evaluator::Execute(const Command& command) {
@@ -97,6 +100,13 @@ std::string Evaluator::Finish() {
     impl_->Put(CountersKey(impl_->shard(), owner), {epoch, version}, EncodeCounters(counters));
   }
   impl_->counted.clear();
+  if (impl_->draft->has_notes() && !std::exchange(impl_->has_noted_cuts, true)) {
+    for (const Takeover& failover : impl_->view.takeovers().all()) {
+      for (const Cut& cut : failover.cuts) {
+        if (cut.stream.shard() == impl_->shard()) impl_->draft->NoteAfter({cut.stream, cut.last});
+      }
+    }
+  }
   std::string bytes = impl_->draft->Encode();
   impl_->draft.reset();
   impl_->view.CloseEntry();

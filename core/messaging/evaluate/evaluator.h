@@ -112,8 +112,9 @@ class Evaluator {
   // The oldest finished entry is applied to the store.
   void Applied();
 
+  struct Impl;  // Only this folder sees its definition.
+
  private:
-  struct Impl;
   std::unique_ptr<Impl> impl_;
 };
 

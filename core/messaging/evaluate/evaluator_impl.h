@@ -17,6 +17,7 @@
 #include "core/check.h"
 #include "core/config/config.h"
 #include "core/messaging/entries/draft.h"
+#include "core/messaging/evaluate/chat_rules.h"
 #include "core/messaging/evaluate/drafted_view.h"
 #include "core/messaging/evaluate/evaluator.h"
 #include "core/messaging/failover/conflicts.h"
@@ -90,6 +91,8 @@ struct Evaluator::Impl {
   uint64_t last_journal = 0;
   std::optional<SurvivingSends>
       surviving_sends;  // Built when a user who lost its home first sends.
+  bool has_chat_format = false;
+  bool has_noted_cuts = false;  // The feed knows that later events follow the failed regions' own.
 
   Impl(EvaluatorOptions o, const StoreView* store) : options(o), view(o, store) {}
 
@@ -197,6 +200,11 @@ struct Evaluator::Impl {
   CommandResult operator()(const TakeHandle& command);
   CommandResult operator()(const ReleaseHandle& command);
   CommandResult operator()(const ResolveConflict& command);
+  // The commands of chat_rules.h.
+  template <class One>
+  CommandResult operator()(const One& command) {
+    return Evaluate(*this, command);
+  }
 
   CommandResult Create(AccountInfo account);
 

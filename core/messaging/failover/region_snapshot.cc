@@ -73,6 +73,8 @@ bool GoesAlong(Table table) {
     case Table::kKept:
     case Table::kConflict:
     case Table::kTaken:
+    case Table::kClusterMark:
+    case Table::kRetiredName:
       return true;
     // Local, and the same wherever the same entries are applied.
     case Table::kApplied:
@@ -88,11 +90,16 @@ bool GoesAlong(Table table) {
     case Table::kPending:  // by another name, see FinishSnapshot
     case Table::kRolePending:
     case Table::kReconciled:
+    case Table::kFeed:
       return true;
     // It says how far the timestamps in the other tables can be trusted.
     case Table::kClock:
       return true;
-    // How the region stands that gives the snapshot.
+      // The new region builds these itself.
+    case Table::kMembership:
+    case Table::kConversationIndex:
+    case Table::kUpkeep:
+      // How the region stands that gives the snapshot.
     case Table::kRetention:
     case Table::kActsBy:
     case Table::kFreeze:

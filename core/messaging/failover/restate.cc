@@ -173,11 +173,13 @@ class Restater {
     for (uint16_t shard = 0; shard < shards_; ++shard) {
       ForValues(ShardId(shard), Table::kInbox, [&](std::string_view key, std::string_view value) {
         auto item = IsInboxEndKey(key) ? std::nullopt : DecodeInboxItem(value);
-        if (item && item->message) SaySent(std::move(*item->message));
+        if (item && item->message && !(item->is_edit && item->recalled))
+          SaySent(std::move(*item->message));
       });
       ForRows(ShardId(shard), Table::kGroupMessage, [&](std::string_view, const Row& row) {
         auto posted = DecodeGroupMessage(row.value);
         if (!posted || posted->event.kind != GroupEventKind::kNone) return;
+        if (posted->is_edit && posted->recalled) return;
         SaySent(std::move(posted->message));
       });
     }

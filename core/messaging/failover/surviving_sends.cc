@@ -24,7 +24,9 @@ using Survivor = SurvivingSends::Survivor;
 
 Survivor SurvivorOf(Message message) {
   const std::string body = std::exchange(message.body, {});
-  return {std::move(message), body.empty() ? 0 : FingerprintOfBody(body)};
+  const bool is_edited = std::exchange(message.revision, {}) != Stamp();
+  message.edited_at_ms = 0;
+  return {std::move(message), body.empty() || is_edited ? 0 : FingerprintOfBody(body)};
 }
 
 }  // namespace
@@ -101,7 +103,7 @@ std::optional<Survivor> SurvivingSends::FindDelivered(Uin sender, ClientMessageI
     const auto bytes = ReadLive(store_, GroupMessageKey(shard, to, remembered->group_seq));
     if (const auto posted = DecodeGroupMessage(bytes.value_or(""))) copy = posted->message;
   } else {
-    const Stamp position{row->stamp.epoch, Version(remembered->inbox_version)};
+    const Stamp position = remembered->PositionIn(row->stamp);
     const auto bytes = store_.Get(InboxKey(shard, to, position));
     if (const auto item = DecodeInboxItem(bytes.value_or(""))) copy = item->message;
   }

@@ -133,8 +133,9 @@ class EntryReader {
         for (const auto target : in.getTargets()) SendOn(ReadTarget(target), intent);
         return {};
       case IntentKind::kFanout:
-      case IntentKind::kHandle:  // its owner's rows say so
-      case IntentKind::kRecall:  // its sender's row says so
+      case IntentKind::kHandle:   // its owner's rows say so
+      case IntentKind::kRecall:   // its sender's row says so
+      case IntentKind::kErasure:  // The account's row starts the deletion again.
       case IntentKind::kUnpark:
       case IntentKind::kTell:
         return {};

@@ -95,4 +95,8 @@ uint32_t FingerprintOf(const ReleaseHandle& command) {
   return Fingerprint("release", command.name, command.heir);
 }
 
+uint32_t FingerprintOf(const EditMessage& command) {
+  return Fingerprint("edit", command.client_message.value(), command.body, command.content_type);
+}
+
 }  // namespace homeport::core

@@ -36,5 +36,6 @@ uint32_t FingerprintOf(const AddMember& command);
 uint32_t FingerprintOf(const RemoveMember& command);
 uint32_t FingerprintOf(const TransferGroup& command);
 uint32_t FingerprintOf(const ReleaseHandle& command);
+uint32_t FingerprintOf(const EditMessage& command);
 
 }  // namespace homeport::core

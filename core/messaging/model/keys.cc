@@ -82,6 +82,7 @@ bool HasShape(Table table, std::string_view rest) {
     case Table::kCounters:
     case Table::kExecuted:
     case Table::kOwnedHandles:
+    case Table::kClusterMark:
       return rest.size() == 8;
     case Table::kRecord: {
       if (rest.size() <= kRecordHeadBytes) return false;
@@ -103,6 +104,7 @@ bool HasShape(Table table, std::string_view rest) {
       return rest.size() == 16;
     case Table::kInbox:
       return rest.size() == 24 && !rest.ends_with(kEndOfStamps);
+    case Table::kRetiredName:
     case Table::kRemembered:
       return rest.size() == 24;
     case Table::kDevice:
@@ -209,6 +211,18 @@ std::string_view TableName(Table table) {
       return "needed";
     case Table::kRelayIndex:
       return "relay_index";
+    case Table::kClusterMark:
+      return "cluster_mark";
+    case Table::kRetiredName:
+      return "retired_name";
+    case Table::kFeed:
+      return "feed";
+    case Table::kMembership:
+      return "membership";
+    case Table::kConversationIndex:
+      return "conversation_index";
+    case Table::kUpkeep:
+      return "upkeep";
   }
   return "unknown";
 }

@@ -49,6 +49,8 @@
 //   48 clock         -                               the region's ClockHistory; in shard 0
 //   49 relay_index   -                               how far the shard's relay stream is applied
 //
+// chat_rows.h describes the tables 33, 34 and 50 to 53.
+//
 // Design sections 4 to 6, docs/formats.md.
 #pragma once
 
@@ -96,6 +98,8 @@ enum class Table : uint8_t {
   kReserved = 30,
   kConflict = 31,
   kTaken = 32,
+  kClusterMark = 33,
+  kRetiredName = 34,
   kTakeovers = 40,
   kActsBy = 41,
   kFreeze = 42,
@@ -105,6 +109,10 @@ enum class Table : uint8_t {
   kNeeded = 47,
   kClock = 48,
   kRelayIndex = 49,
+  kFeed = 50,
+  kMembership = 51,
+  kConversationIndex = 52,
+  kUpkeep = 53,
 };
 inline constexpr std::array kReplicatedTables = {
     Table::kAccount,  Table::kName,         Table::kMember,       Table::kGroupMessage,

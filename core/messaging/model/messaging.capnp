@@ -39,6 +39,7 @@ struct Account {
   closed @13 :Bool;            # a group that only its owner adds members to
   changed @14 :Stamp;          # the row in which what people see of it changed last; null: this one
   changedAtMs @15 :Int64;      # when that was; 0: not known
+  isDeleted @16 :Bool;
 }
 struct ProfileField { name @0 :Data; value @1 :Data; }
 # What a user wants of another, and how much of the other's wanting it took back.
@@ -62,13 +63,16 @@ struct Mark {
   message @3 :UInt64;          # one to one; 0: not known any more
   groupSeq @4 :UInt64;         # of a group
 }
+struct Membership { at @0 :Stamp; isMember @1 :Bool; }
+
 # A user's conversation with another user, or in a group.
-struct Conversation { version @0 :UInt16; read @1 :Mark; peersRead @2 :Mark; peersDelivered @3 :Mark; }
+struct Conversation { version @0 :UInt16; read @1 :Mark; peersRead @2 :Mark; peersDelivered @3 :Mark;
+  membership @4 :Membership; }
 # A record in a team's own table, and what is counted of a user's records in one.
 struct Record { version @0 :UInt16; value @1 :Data; changedAtMs @2 :Int64; }
 struct RecordTable { version @0 :UInt16; last @1 :UInt64; records @2 :UInt32; bytes @3 :UInt64; }
 # What `from` has read and was delivered of what the addressed user sent.
-struct Receipt { from @0 :UInt64; read @1 :Mark; delivered @2 :Mark; }
+struct Receipt { from @0 :UInt64; read @1 :Mark; delivered @2 :Mark; membership @3 :Membership; }
 struct Name { version @0 :UInt16; kind @1 :UInt8; uin @2 :UInt64; }
 # A name that is unique in the cluster, at the home of its partition. docs/names.md.
 struct Handle {
@@ -190,6 +194,16 @@ struct Remembered {
   recalled @6 :Bool;
   toSender @7 :Bool;           # as in Intent
   fingerprint @8 :UInt32;      # of the body of the owner's own message; 0 if unknown
+  content @9 :Content;
+}
+
+# Present only for a message that has a content type or has been edited.
+struct Content {
+  type @0 :Data;
+  revision @1 :Stamp;
+  editedAtMs @2 :Int64;  # In a Message.
+  firstEpoch @3 :Stamp;  # In a Remembered: the epoch of the row before its first edit.
+  notice @4 :Stamp;      # In a Remembered: the position of the item that announces the last edit.
 }
 
 struct Message {
@@ -200,6 +214,7 @@ struct Message {
   body @4 :Data;
   takeover @5 :UInt32;         # mastership epoch of the sender, when its home accepted it
   move @6 :UInt32;
+  content @7 :Content;
 }
 struct GroupMessage {
   version @0 :UInt16;
@@ -210,6 +225,7 @@ struct GroupMessage {
   isRecall @5 :Bool;           # tells that the message of this id was recalled
   atMs @6 :Int64;              # when it came into the group; 0: older, as it was sent
   toSender @7 :Bool;           # as in Intent
+  isEdit @8 :Bool;  # It announces an edit. With `recalled`, a later change has replaced it.
 }
 struct GroupEvent { kind @0 :UInt8; subject @1 :UInt64; text @2 :Data; }   # kind 0: none
 struct InboxItem {
@@ -222,6 +238,7 @@ struct InboxItem {
   recalled @5 :Bool;                     # as in GroupMessage
   isRecall @6 :Bool;
   to @7 :UInt64;                         # one to one, sent by the inbox's owner: to whom
+  isEdit @8 :Bool;  # As in GroupMessage.
 }
 
 # ---- stream entries. An entry of zero bytes is a writer's Open.
@@ -243,7 +260,28 @@ struct Fanout {
 # The items of a user's inbox after `from`, up to and including `through`, are removed.
 # Of a group: its messages, whose versions are their places.
 struct TrimInbox { user @0 :UInt64; from @1 :Stamp; through @2 :Stamp; ofGroup @3 :Bool; }
-struct Effect { union { put @0 :Put; fanout @1 :Fanout; trimInbox @2 :TrimInbox; } }
+# Removes a deleted account's rows in one table, from `first` to before `end`, without tombstones.
+# If `first` is a name's key, the row is removed only if it is bound to `owner`.
+struct Erase { owner @0 :UInt64; first @1 :Data; end @2 :Data; }
+
+# A step in the deletion of `account`. See intents.h.
+struct Erasure { step @0 :UInt8; account @1 :UInt64; key @2 :Data; }
+
+# The changes of one entry, for the change feed. They follow the entries in `after`.
+struct FeedRow { version @0 :UInt16; atMs @1 :Int64; after @2 :List(Position); notes @3 :List(FeedNote); }
+struct FeedNote {
+  type @0 :UInt8;
+  isOfGroup @1 :Bool;
+  subject @2 :UInt64;
+  takeover @3 :UInt32;
+  move @4 :UInt32;
+  version @5 :UInt64;
+  other @6 :UInt64;
+  hash @7 :UInt64;
+  row @8 :Data;
+}
+
+struct Effect { union { put @0 :Put; fanout @1 :Fanout; trimInbox @2 :TrimInbox; erase @3 :Erase; } }
 
 # What one entry beyond a cut says of one user or group. docs/return.md.
 struct TailNews {
@@ -274,6 +312,7 @@ struct Intent {
     handle @10 :HandleNews;              # between the home of a name's partition and that of its owner
     tail @11 :TailNews;                  # to the home of a user or group: what a dead region did for it
     accepted @12 :Message;               # as deliver or post, by a region that died since: nobody asks again whether it may be
+    erasure @15 :Erasure;
   }
   targets @4 :List(Target);
   toSender @14 :Bool;                    # of a group's message or its recall: its sender has other devices, which get it, too
@@ -314,6 +353,7 @@ struct Entry {
   report @6 :Report;           # optional
   takeover @7 :Takeover;       # optional; then alone in its entry
   reconciled @8 :List(Position);   # by stream: how far its heir has read a dead region's tail
+  feed @9 :Data;  # A FeedRow, if the entry has events.
 }
 
 # ---- local rows (never replicated)
@@ -360,6 +400,7 @@ struct PendingIntent {
     handle @11 :HandleNews;
     tail @12 :TailNews;
     accepted @13 :Message;
+    erasure @17 :Erasure;
   }
   toSender @15 :Bool;
   parkedAtMs @16 :Int64;       # of a parked one

@@ -54,4 +54,17 @@ inline void FillHalf(const ContactHalf& half, wire::ContactHalf::Builder to) {
   FillStamp(half.takes_back, to.initTakesBack());
 }
 
+inline Membership ReadMembership(wire::Membership::Reader from) {
+  return {ReadStamp(from.getAt()), from.getIsMember()};
+}
+
+// Sets the field `membership` of a conversation or a receipt, if the membership is known.
+template <class Builder>
+void FillMembership(const Membership& membership, Builder parent) {
+  if (membership.at == Stamp()) return;
+  auto to = parent.initMembership();
+  FillStamp(membership.at, to.initAt());
+  to.setIsMember(membership.is_member);
+}
+
 }  // namespace homeport::core

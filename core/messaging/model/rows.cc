@@ -126,6 +126,7 @@ std::string EncodeAccount(const AccountInfo& account) {
     out.setOwner(account.owner.value());
     if (!account.title.empty()) out.setTitle(Data(account.title));
     out.setClosed(account.closed);
+    out.setIsDeleted(account.is_deleted);
     if (account.changed != Stamp()) FillStamp(account.changed, out.initChanged());
     out.setChangedAtMs(account.changed_at_ms);
     if (account.fields.empty()) return;
@@ -150,6 +151,7 @@ std::optional<AccountInfo> DecodeAccount(std::string_view bytes) {
     out->owner = Uin(in.getOwner());
     out->title = View(in.getTitle());
     out->closed = in.getClosed();
+    out->is_deleted = in.getIsDeleted();
     out->changed = ReadStamp(in.getChanged());
     out->changed_at_ms = in.getChangedAtMs();
     out->adopted = in.getAdopted();
@@ -204,6 +206,13 @@ std::string EncodeRemembered(const Remembered& remembered) {
     out.setRecalled(remembered.recalled);
     out.setToSender(remembered.to_sender);
     out.setFingerprint(remembered.fingerprint);
+    if (remembered.content_type.empty() && remembered.revision == Stamp()) return;
+    auto content = out.initContent();
+    content.setType(Data(remembered.content_type));
+    if (remembered.revision == Stamp()) return;
+    FillStamp(remembered.revision, content.initRevision());
+    FillStamp({remembered.first_epoch, {}}, content.initFirstEpoch());
+    FillStamp(remembered.notice, content.initNotice());
   });
 }
 
@@ -211,6 +220,12 @@ std::optional<Remembered> DecodeRemembered(std::string_view bytes) {
   return DecodeValue<wire::Remembered, Remembered>(bytes, [](auto in, Remembered* out) -> Status {
     *out = {MessageId(in.getMessage()), in.getAtMs(),     in.getGroupSeq(), Uin(in.getTo()),
             in.getInboxVersion(),       in.getRecalled(), in.getToSender(), in.getFingerprint()};
+    if (!in.hasContent()) return {};
+    const auto content = in.getContent();
+    out->content_type = View(content.getType());
+    out->revision = ReadStamp(content.getRevision());
+    out->first_epoch = ReadStamp(content.getFirstEpoch()).epoch;
+    out->notice = ReadStamp(content.getNotice());
     return {};
   });
 }
@@ -223,15 +238,26 @@ void FillMessage(const Message& message, wire::Message::Builder builder) {
   builder.setBody(Data(message.body));
   builder.setTakeover(message.epoch.takeover);
   builder.setMove(message.epoch.move);
+  if (message.content_type.empty() && message.revision == Stamp()) return;
+  auto content = builder.initContent();
+  content.setType(Data(message.content_type));
+  if (message.revision != Stamp()) FillStamp(message.revision, content.initRevision());
+  content.setEditedAtMs(message.edited_at_ms);
 }
 
 Message ReadMessage(wire::Message::Reader reader) {
-  return {MessageId(reader.getId()),
-          Uin(reader.getSender()),
-          ClientMessageId(reader.getClientMessageId()),
-          reader.getSentAtMs(),
-          std::string(View(reader.getBody())),
-          {reader.getTakeover(), reader.getMove()}};
+  Message message{MessageId(reader.getId()),
+                  Uin(reader.getSender()),
+                  ClientMessageId(reader.getClientMessageId()),
+                  reader.getSentAtMs(),
+                  std::string(View(reader.getBody())),
+                  {reader.getTakeover(), reader.getMove()}};
+  if (!reader.hasContent()) return message;
+  const auto content = reader.getContent();
+  message.content_type = View(content.getType());
+  message.revision = ReadStamp(content.getRevision());
+  message.edited_at_ms = content.getEditedAtMs();
+  return message;
 }
 
 std::string EncodeGroupMessage(const GroupMessage& message) {
@@ -243,6 +269,7 @@ std::string EncodeGroupMessage(const GroupMessage& message) {
     out.setIsRecall(message.is_recall);
     out.setAtMs(message.at_ms);
     out.setToSender(message.to_sender);
+    out.setIsEdit(message.is_edit);
     if (message.event == GroupEvent()) return;
     auto event = out.initEvent();
     event.setKind(static_cast<uint8_t>(message.event.kind));
@@ -265,7 +292,8 @@ std::optional<GroupMessage> DecodeGroupMessage(std::string_view bytes) {
                 in.getRecalled(),
                 in.getIsRecall(),
                 in.getAtMs(),
-                in.getToSender()};
+                in.getToSender(),
+                in.getIsEdit()};
         return {};
       });
 }
@@ -276,6 +304,7 @@ std::string EncodeInboxItem(const InboxItem& item) {
     out.setAtMs(item.at_ms);
     out.setRecalled(item.recalled);
     out.setIsRecall(item.is_recall);
+    out.setIsEdit(item.is_edit);
     out.setTo(item.to.value());
     if (item.message.has_value()) {
       FillMessage(*item.message, out.initMessage());
@@ -292,6 +321,7 @@ std::optional<InboxItem> DecodeInboxItem(std::string_view bytes) {
     out->at_ms = in.getAtMs();
     out->recalled = in.getRecalled();
     out->is_recall = in.getIsRecall();
+    out->is_edit = in.getIsEdit();
     out->to = Uin(in.getTo());
     switch (in.which()) {
       case wire::InboxItem::MESSAGE:

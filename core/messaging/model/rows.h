@@ -48,6 +48,16 @@ struct Remembered {
   bool recalled = false;
   bool to_sender = false;    // of the owner's own to a group: its other devices get it from there
   uint32_t fingerprint = 0;  // The body's fingerprint, if the owner sent it. See fingerprint.h.
+  std::string content_type = {};  // Of the owner's own message.
+  // These are set once the message has been edited.
+  Stamp revision = {};
+  MastershipEpoch first_epoch = {};
+  Stamp notice = {};  // The position of the item that announces the last edit.
+
+  // Returns the message's position in the owner's inbox, given the stamp of this row.
+  Stamp PositionIn(const Stamp& row) const {
+    return {revision == Stamp() ? row.epoch : first_epoch, Version(inbox_version)};
+  }
 };
 std::string EncodeRemembered(const Remembered& remembered);
 std::optional<Remembered> DecodeRemembered(std::string_view bytes);
@@ -59,7 +69,16 @@ struct Message {
   int64_t sent_at_ms = 0;
   std::string body;
   MastershipEpoch epoch = {};  // of the sender, when its home accepted it
+  std::string content_type = {};
+  Stamp revision = {};  // The sender's epoch and a count, or Stamp() if it has not been edited.
+  int64_t edited_at_ms = 0;
 };
+// Returns about how many bytes the body, the content type and the revision take in an entry.
+inline uint64_t ContentBytes(const Message& message) {
+  constexpr uint64_t kContentStructBytes = 64;
+  if (message.content_type.empty() && message.revision == Stamp()) return message.body.size();
+  return message.body.size() + message.content_type.size() + kContentStructBytes;
+}
 void FillMessage(const Message& message, wire::Message::Builder builder);
 Message ReadMessage(wire::Message::Reader reader);
 
@@ -71,6 +90,7 @@ struct GroupMessage {
   bool is_recall = false;  // tells that the message of this id is recalled
   int64_t at_ms = 0;       // when it came into the group
   bool to_sender = false;  // its sender got it, too
+  bool is_edit = false;    // It announces an edit. With `recalled`, a later change has replaced it.
 };
 std::string EncodeGroupMessage(const GroupMessage& message);
 std::optional<GroupMessage> DecodeGroupMessage(std::string_view bytes);
@@ -83,7 +103,8 @@ struct InboxItem {
   // Of one to one, as of a group's.
   bool recalled = false;
   bool is_recall = false;
-  Uin to = {};  // one to one, sent by the inbox's owner: to whom
+  Uin to = {};           // one to one, sent by the inbox's owner: to whom
+  bool is_edit = false;  // As in GroupMessage.
 };
 std::string EncodeInboxItem(const InboxItem& item);
 std::optional<InboxItem> DecodeInboxItem(std::string_view bytes);

@@ -116,15 +116,17 @@ std::string EncodeConversation(const Conversation& conversation) {
     FillMark(conversation.read, out.initRead());
     FillMark(conversation.peers_read, out.initPeersRead());
     FillMark(conversation.peers_delivered, out.initPeersDelivered());
+    FillMembership(conversation.membership, out);
   });
 }
 
 std::optional<Conversation> DecodeConversation(std::string_view bytes) {
-  return DecodeValue<wire::Conversation,
-                     Conversation>(bytes, [](auto in, Conversation* out) -> Status {
-    *out = {ReadMark(in.getRead()), ReadMark(in.getPeersRead()), ReadMark(in.getPeersDelivered())};
-    return {};
-  });
+  return DecodeValue<wire::Conversation, Conversation>(
+      bytes, [](auto in, Conversation* out) -> Status {
+        *out = {ReadMark(in.getRead()), ReadMark(in.getPeersRead()),
+                ReadMark(in.getPeersDelivered()), ReadMembership(in.getMembership())};
+        return {};
+      });
 }
 
 }  // namespace homeport::core

@@ -50,6 +50,7 @@ std::optional<AccountInfo> FindAccount(const StoreView& store, uint16_t shards, 
   const ShardId shard = ShardOf(uin, shards);
   const auto bytes = ReadLive(store, AccountKey(shard, uin));
   std::optional<AccountInfo> account = bytes.has_value() ? DecodeAccount(*bytes) : std::nullopt;
+  if (account.has_value() && account->is_deleted) return std::nullopt;
   if (account.has_value()) ResolveHome(store, ActingBy(store, shard), &*account);
   return account;
 }
@@ -85,7 +86,8 @@ std::vector<AccountInfo> ListAccounts(const StoreView& store, ShardId shard, Acc
                const std::optional<Row> row = DecodeRow(value);
                if (!row.has_value() || row->deleted) return true;
                std::optional<AccountInfo> account = DecodeAccount(row->value);
-               if (!account.has_value() || account->kind != kind) return true;
+               if (!account.has_value() || account->kind != kind || account->is_deleted)
+                 return true;
                ResolveHome(store, takeovers, &*account);
                accounts.push_back(std::move(*account));
                return true;

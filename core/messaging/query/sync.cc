@@ -12,7 +12,6 @@
 #include "core/messaging/model/rows.h"
 
 namespace homeport::core {
-namespace {
 
 // Whether a dead home gave out this place of the group in an entry beyond the cut: its message
 // comes never, or at another place.
@@ -51,10 +50,15 @@ Status ReadItem(const StoreView& store, uint16_t shards, std::string_view value,
     item->message = std::move(row->message);
     item->recalled = row->recalled;
     item->is_recall = row->is_recall;
+    item->is_edit = row->is_edit;
     out->event = std::move(row->event);
   }
   out->recalled = item->recalled;
   out->is_recall = item->is_recall;
+  out->is_edit = item->is_edit;
+  out->content_type = std::move(item->message->content_type);
+  out->revision = item->message->revision;
+  out->edited_at_ms = item->message->edited_at_ms;
   out->id = item->message->id;
   out->sender = item->message->sender;
   out->to = item->to;
@@ -64,6 +68,8 @@ Status ReadItem(const StoreView& store, uint16_t shards, std::string_view value,
   out->body = std::move(item->message->body);
   return {};
 }
+
+namespace {
 
 // Up to where the inbox was emptied once, for all that its counters tell.
 Stamp ClearedThrough(const StoredCounters& stored) {
@@ -225,6 +231,10 @@ class Pager {
             if (!is_awaited) failed = std::move(status);
             page_->awaits_group = message.group;
             return false;
+          }
+          if (message.is_edit && message.recalled) {  // A later item has replaced it.
+            next_.messages = PlaceOfInboxKey(key).stamp;
+            return true;
           }
           if (!Take(message.body.size())) return false;
           next_.messages = PlaceOfInboxKey(key).stamp;

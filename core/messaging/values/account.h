@@ -35,6 +35,7 @@ struct AccountInfo {
   // this one.
   Stamp changed = {};
   int64_t changed_at_ms = 0;  // when that was; 0: not known
+  bool is_deleted = false;    // Only the uin, the kind and the home remain.
 };
 
 // Where `uin` lives as far as this region knows: its record, else its birth incarnation with epoch

@@ -19,6 +19,7 @@ namespace homeport::core {
 
 inline constexpr uint64_t kBodyBytesMax = 64 << 10;
 inline constexpr uint64_t kNameBytesMax = 64;
+inline constexpr uint64_t kContentTypeBytesMax = 128;
 // A remark, a device's name, a group's title, the words of who asks.
 inline constexpr uint64_t kLabelBytesMax = 256;
 inline constexpr uint64_t kContactsMax = 10'000;       // of one user, but for those that have ended
@@ -90,6 +91,7 @@ struct SendMessage {
   Uin to;
   bool to_group = false;
   std::string body;
+  std::string content_type = {};  // Optional. Homeport stores it and does not interpret it.
   using Traits = CommandTraits<OnAccount<&SendMessage::from>, ByUser<&SendMessage::from>,
                                OncePerMessage<&SendMessage::client_message>, Issuer::kClient>;
 };
@@ -341,21 +343,51 @@ struct WriteJournal {
   using Traits = CommandTraits<OnRegion, ByNoUser, Idempotent, Issuer::kOperator>;
 };
 
+// Replaces the body of the message that `user` sent as `client_message`, wherever it went. An empty
+// content type keeps the present one. Returns kRefused if the message is recalled or too old.
+struct EditMessage {
+  Uin user;
+  ClientMessageId client_message;
+  std::string body;
+  std::string content_type = {};
+  ClientMessageId once = {};
+  using Traits = CommandTraits<OnAccount<&EditMessage::user>, ByUser<&EditMessage::user>,
+                               OncePerKey<&EditMessage::once>, Issuer::kClient>;
+};
+// Deletes a user for good, in every region. See docs/deletion.md.
+struct DeleteUser {
+  Uin user;
+  using Traits = CommandTraits<OnAccount<&DeleteUser::user>, ByUser<&DeleteUser::user>, Idempotent,
+                               Issuer::kClient>;
+};
+// Deletes a group and its messages. `by` must be its owner, or 0 if a service asks.
+struct DeleteGroup {
+  Uin group;
+  Uin by = {};
+  using Traits = CommandTraits<OnAccount<&DeleteGroup::group>, ByUser<&DeleteGroup::by>, Idempotent,
+                               Issuer::kClient>;
+};
+// Lets all regions write this format. Every process must be able to read it.
+struct EnableFormat {
+  uint32_t format = 0;
+  using Traits = CommandTraits<OnRegion, ByNoUser, Idempotent, Issuer::kOperator>;
+};
+
 // What changes what belongs to one user or group, at its home.
 using ChangeCommand =
     std::variant<RegisterDevice, RemoveDevice, SetProfile, AskContact, DeleteContact, BlockContact,
                  RemarkContact, RecallMessage, CreateGroup, RenameGroup, CloseGroup, AddMember,
                  RemoveMember, TransferGroup, MarkRead, PutRecord, DeleteRecord, MoveHome,
-                 TakeHandle, ReleaseHandle, ResolveConflict>;
+                 TakeHandle, ReleaseHandle, ResolveConflict, EditMessage, DeleteUser, DeleteGroup>;
 Uin SubjectOf(const ChangeCommand& command);
 
-using Command =
-    std::variant<NewUin, ClaimName, CreateAccount, SendMessage, JoinGroup, LeaveGroup,
-                 RegisterDevice, RemoveDevice, Acknowledge, SetProfile, AskContact, DeleteContact,
-                 BlockContact, RemarkContact, RecallMessage, CreateGroup, RenameGroup, CloseGroup,
-                 AddMember, RemoveMember, TransferGroup, MarkRead, PutRecord, DeleteRecord,
-                 MoveHome, OrderRegion, WriteJournal, AllocateIds, ReserveHandle, TakeHandle,
-                 ReleaseHandle, ResolveConflict>;
+using Command = std::variant<NewUin, ClaimName, CreateAccount, SendMessage, JoinGroup, LeaveGroup,
+                             RegisterDevice, RemoveDevice, Acknowledge, SetProfile, AskContact,
+                             DeleteContact, BlockContact, RemarkContact, RecallMessage, CreateGroup,
+                             RenameGroup, CloseGroup, AddMember, RemoveMember, TransferGroup,
+                             MarkRead, PutRecord, DeleteRecord, MoveHome, OrderRegion, WriteJournal,
+                             AllocateIds, ReserveHandle, TakeHandle, ReleaseHandle, ResolveConflict,
+                             EditMessage, DeleteUser, DeleteGroup, EnableFormat>;
 static_assert(kAllCommandsDeclared<Command> && kAllCommandsDeclared<ChangeCommand>,
               "Every command must declare its Traits: see command_traits.h.");
 Issuer IssuerOf(const Command& command);

@@ -34,6 +34,10 @@ struct ContactHalf {
   bool operator==(const ContactHalf&) const = default;
 };
 
+// The last half of a deleted user. It outranks every other half and revokes every request.
+inline constexpr Stamp kLastStamp{{UINT32_MAX, UINT32_MAX}, Version(INT64_MAX)};
+inline constexpr ContactHalf kHalfOfDeleted{kLastStamp, false, kLastStamp};
+
 enum class Relation : uint8_t {
   kNone = 0,
   kAsked = 1,   // I asked, the peer has not answered

@@ -18,7 +18,8 @@ Stamp SentAs(const SyncMessage& message) {
 }
 
 bool HasSender(const SyncMessage& message) {
-  return message.event.kind == GroupEventKind::kNone && !message.is_recall && !message.expired;
+  return message.event.kind == GroupEventKind::kNone && !message.is_recall && !message.is_edit &&
+         !message.expired;
 }
 
 // Indices in the order of the inbox, without earlier copies.

@@ -48,12 +48,20 @@ struct Mark {
   uint64_t group_seq = 0;  // of a group
   bool operator==(const Mark&) const = default;
 };
+// Whether a user is in a group that has no events: an open room, or a deleted group.
+struct Membership {
+  Stamp at;  // The group's stamp of the change. It is Stamp() if none is known.
+  bool is_member = false;
+  bool operator==(const Membership&) const = default;
+};
+
 // A user's conversation with another user, or in a group. The peer's marks are of what the user
 // sent.
 struct Conversation {
   Mark read;
   Mark peers_read;
   Mark peers_delivered;
+  Membership membership = {};
   bool operator==(const Conversation&) const = default;
 };
 
@@ -75,6 +83,10 @@ struct SyncMessage {
   // Of the sender, when its home accepted it. What one sender sent stands in the order of
   // (sender_epoch, id), across moves and takeovers, too.
   MastershipEpoch sender_epoch = {};
+  std::string content_type = {};
+  Stamp revision = {};  // Of the edit that the body comes from, or Stamp(). The highest one counts.
+  int64_t edited_at_ms = 0;
+  bool is_edit = false;  // This item announces a new body for the message with its id.
 
   // Whose conversation with the reader it belongs to: a group's, or another user's.
   Uin with() const { return group != Uin() ? group : to != Uin() ? to : sender; }

@@ -1,0 +1,1 @@
+homeport_folder(COLD USES cli/common LINK PkgConfig::CURL PkgConfig::SODIUM)

@@ -1,0 +1,45 @@
+// The evaluator's rules for edits (evaluate_edits.cc) and for deletion (evaluate_deletion.cc). They
+// keep no state of their own, and draft into the evaluator's open entry.
+#pragma once
+
+#include "core/messaging/entries/intents.h"
+#include "core/messaging/evaluate/evaluator.h"
+
+namespace homeport::core {
+
+CommandResult Evaluate(Evaluator::Impl& shard, const EnableFormat& command);
+
+// ---- Edits. An edit travels as its message did, with the whole message and a higher revision. If it
+// overtakes the original, it is delivered in its place.
+
+// Returns why a message cannot have this body and content type, or ok.
+Status CheckContent(const Evaluator::Impl& shard, std::string_view body,
+                    std::string_view content_type);
+CommandResult Evaluate(Evaluator::Impl& shard, const EditMessage& command);
+// Edits the copy that the `remembered` row at `key` describes. Returns false, and does nothing, if
+// that copy is recalled or has this revision or a later one.
+bool ApplyEdit(Evaluator::Impl& shard, const std::string& key, const Message& message,
+               bool to_sender);
+// Removes the body from the item that announced the last edit of the owner's copy, if there is one.
+void DropEditNotice(Evaluator::Impl& shard, Uin owner, const Remembered& copy, Uin sender);
+
+// ---- Deletion. One entry marks the account as deleted. Intents then erase its rows step by step,
+// so the work survives restarts and failovers.
+
+CommandResult Evaluate(Evaluator::Impl& shard, const DeleteUser& command);
+CommandResult Evaluate(Evaluator::Impl& shard, const DeleteGroup& command);
+// REQUIRES: the account is served here and is not deleted.
+void BeginDeletion(Evaluator::Impl& shard, Uin uin);
+// Consumes any intent for a deleted account that is served here.
+void TakeForDeleted(Evaluator::Impl& shard, Uin uin, const Intent& intent);
+// Call this on learning of a deletion. A failover may have kept its effects here and lost the deletion
+// itself, which the account's home then repeats.
+void ConfirmDeletion(Evaluator::Impl& shard, Uin uin);
+void ReleaseName(Evaluator::Impl& shard, const Erasure& erasure);
+// If the user owned the group, its earliest other member inherits it, or else it is deleted.
+void RemoveDeletedMember(Evaluator::Impl& shard, Uin group, Uin user);
+// Sends the user's home a change of membership for which the group posts no event.
+void SendMembership(Evaluator::Impl& shard, Uin group, Uin user, const Membership& membership);
+Status WasDeleted(Uin uin);
+
+}  // namespace homeport::core

@@ -1,0 +1,1 @@
+homeport_folder(PLANTED USES core/messaging/query)

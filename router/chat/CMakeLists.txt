@@ -1,0 +1,1 @@
+homeport_folder(USES core/messaging/views router/directory router/api)
