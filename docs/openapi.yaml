@@ -553,7 +553,8 @@ paths:
       summary: Deletes a user in every region
       description: >
         The rows are erased in the background. The name becomes free, and the uin is never used
-        again. Messages that were delivered to others stay, with an empty `sender_name`.
+        again. Messages that were delivered to others stay, with an empty `sender_name`. A token that is
+        limited to one device may not do this.
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
       responses:

@@ -82,7 +82,8 @@ async function main() {
     announce(origin);
     await interrupted;
   } finally {
-    server.close().closeAllConnections();
+    server.close();
+    server.closeAllConnections();
     if (urls.length > 0) await homeport("down");
     if (!flags.data) await rm(data, { recursive: true });
   }

@@ -134,20 +134,20 @@ export class HttpClient {
     const { follow = true, limit, signal, checkpoint } = options;
     const retryMs = options.retryMs ?? (follow ? Infinity : undefined);
     let cursor = options.cursor;
-    for (;;) {
-      // A held request for "now" would skip events if it had to be repeated.
-      const wait_ms = follow && cursor !== "now" ? FEED_WAIT_MS : 0;
-      let page;
-      try {
-        page = await this.call("feed", { cursor, limit, wait_ms }, { ...options, retryMs });
-      } catch (error) {
-        if (signal?.aborted) return;
-        throw error;
+    try {
+      const { regions } = await this.call("hello", {}, { ...options, retryMs });
+      for (const { api } of regions) this.#access.endpoints.learn(api);
+      for (;;) {
+        // A held request for "now" would skip events if it had to be repeated.
+        const wait_ms = follow && cursor !== "now" ? FEED_WAIT_MS : 0;
+        const page = await this.call("feed", { cursor, limit, wait_ms }, { ...options, retryMs });
+        yield* page.events;
+        if (page.next !== cursor) await checkpoint?.(page.next);
+        cursor = page.next;
+        if (!follow && !page.more) return;
       }
-      yield* page.events;
-      if (page.next !== cursor) await checkpoint?.(page.next);
-      cursor = page.next;
-      if (!follow && !page.more) return;
+    } catch (error) {
+      if (!signal?.aborted || error !== signal.reason) throw error;
     }
   }
 

@@ -24,6 +24,7 @@ export class Inbox {
   readonly #store: Store;
   readonly #events: Emitter;
   #state: DeviceState;
+  #lastSocket?: Socket;
 
   static async open(options: InboxOptions, store: Store, events: Emitter): Promise<Inbox> {
     const { user, device } = options;
@@ -49,15 +50,19 @@ export class Inbox {
 
   /** Registers the device, unless it has a number. */
   async register(socket: Socket): Promise<void> {
-    if (this.#state.device !== undefined) return;
+    // If a failover lost the registration, the successor may have reassigned its number.
+    const isContested = this.#lastSocket?.error?.code === "REPLACED";
+    if (this.#options.device !== undefined) return;
+    if (this.#state.device !== undefined && !isContested) return;
     const { user, install } = this.#state;
     const name = this.#options.deviceName;
     const { device } = await callPatiently(socket, "register_device", { user, install, name });
-    await this.#save({ device });
+    if (device !== this.#state.device) await this.#save({ device, snapshot: "" });
   }
 
   /** Syncs until the socket closes. Calls `online` after each page. */
   async run(socket: Socket, online: () => void): Promise<void> {
+    this.#lastSocket = socket;
     for (;;) {
       const page = await this.#fetch(socket);
       if (page.snapshot !== this.#state.snapshot) await this.#apply(page);

@@ -81,6 +81,14 @@ test("an expired sync token and a lost device repeat no message", async (t) => {
   assert.deepEqual(log, ["m1", "gap"]);
 });
 
+test("a device whose number went to another one registers again", async (t) => {
+  const gateway = await FakeGateway.start(t, {
+    subscribe: ({ device }) => (device === 1 ? { replaced: {} } : {}),
+  });
+  await start(t, gateway);
+  await until("the new device has synced", () => gateway.seen("subscribe", "device").includes(2));
+});
+
 test("the client follows a move to a home that has not heard of it yet", async (t) => {
   const old = await FakeGateway.start(t);
   const redirect = problem("MOVED", 421, { home: { api: old.url } });

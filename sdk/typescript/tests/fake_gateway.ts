@@ -40,7 +40,10 @@ export class FakeGateway {
       socket.on("message", (data: Buffer) => gateway.#serve(socket, data.toString()));
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
-    t.after(() => server.close().closeAllConnections());
+    t.after(() => {
+      server.close();
+      server.closeAllConnections();
+    });
     gateway.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
     return gateway;
   }

@@ -42,16 +42,16 @@ test("a call gives up on a silent server", async (t) => {
 test("the feed checkpoints a page only after all of its events", async (t) => {
   const { url } = await FakeGateway.start(t, {
     http: (_, n) =>
-      n === 2
+      n === 3
         ? problem("NO_QUORUM", 503)
-        : { events: [{ id: `${n}a` }, { id: `${n}b` }], next: `c${n}` },
+        : { regions: [], events: [{ id: `${n}a` }, { id: `${n}b` }], next: `c${n}` },
   });
   const log: string[] = [];
   const checkpoint = (cursor: string) => void log.push(cursor);
   for await (const { id } of new HttpClient({ urls: [url] }).feed({ checkpoint })) {
     if (log.push(id) === 4) break;
   }
-  assert.deepEqual(log, ["1a", "1b", "c1", "3a"]);
+  assert.deepEqual(log, ["2a", "2b", "c2", "4a"]);
 });
 
 test("aborting ends a feed that is waiting", async (t) => {

@@ -726,7 +726,7 @@ export interface paths {
         post?: never;
         /**
          * Deletes a user in every region
-         * @description The rows are erased in the background. The name becomes free, and the uin is never used again. Messages that were delivered to others stay, with an empty `sender_name`.
+         * @description The rows are erased in the background. The name becomes free, and the uin is never used again. Messages that were delivered to others stay, with an empty `sender_name`. A token that is limited to one device may not do this.
          */
         delete: operations["delete_user"];
         options?: never;
