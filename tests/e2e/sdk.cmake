@@ -1,0 +1,10 @@
+# The TypeScript SDK and its examples. The first two are core tests, and run both examples.
+homeport_e2e_test(sdk sdk_test.py SECONDS 10 ARGS unit tour)
+homeport_e2e_test(web_chat web_chat_test.py SECONDS 15 ARGS features)
+homeport_e2e_test(sdk_package sdk_test.py SLOW SECONDS 20 TIMEOUT 600 ARGS package)
+homeport_e2e_test(sdk_zones sdk_test.py SLOW SECONDS 45 TIMEOUT 600 ARGS zones)
+homeport_e2e_test(sdk_moves sdk_test.py SLOW SECONDS 15 TIMEOUT 600 ARGS moves)
+homeport_e2e_test(sdk_failover sdk_test.py SLOW SECONDS 30 TIMEOUT 600 ARGS failover)
+homeport_e2e_test(sdk_edges sdk_test.py SLOW SECONDS 10 TIMEOUT 600 ARGS edges)
+homeport_e2e_test(sdk_tokens sdk_test.py SLOW SECONDS 25 TIMEOUT 600 ARGS tokens)
+homeport_e2e_test(web_chat_faults web_chat_test.py SLOW SECONDS 40 TIMEOUT 600 ARGS faults)
