@@ -196,8 +196,8 @@ void Forwarder::Follow(Instant now, uint64_t number, const Status& moved, Forwar
 void Forwarder::Finish(uint64_t number, ResponseBody body, ForwarderOutput* out) {
   const Incarnation at = requests_.at(number).at;
   const bool is_forwarded = IsRemote(at) && MovedOf(body) == nullptr;
-  if (const Status* moved = MovedOf(body); moved != nullptr && options_.is_edge) {
-    body = Status::Unavailable("this edge cannot reach the home region: " + moved->message());
+  if (options_.is_edge && MovedOf(body) != nullptr) {
+    body = Status::Unavailable("this edge cannot reach the home region; try again");
   }
   requests_.erase(number);
   out->answered.push_back({number, std::move(body), is_forwarded ? at : Incarnation()});

@@ -156,6 +156,8 @@ Status FrontHub::Connect(Incarnation region) {
   RegionLinkOptions link =
       LinkBetween(config, options.is_edge ? kNoRegion : options.region, *config.FindRegion(region));
   if (is_own) link.address.endpoint = options.gateway;
+  // Like a client, an edge learns of new regions without the names in their certificates.
+  if (options.is_edge) link.expected = {core::ExpectedPeer::Kind::kGateway};
   // Another region may be away for days, and is not to get then what was given up long ago.
   link.when_down = is_own ? core::WhenDown::kQueue : core::WhenDown::kDrop;
   link.new_identity =
