@@ -23,7 +23,8 @@ void SayNext(const std::string& next) {
 void PrintTable(const router::ConversationsPage& page) {
   Table table({"WITH", "UNREAD", "LAST MESSAGE"});
   for (const router::ListedConversation& one : page.conversations) {
-    table.Add({Printable(one.with_name), FormatCount(one.unread), LineOf(one.last_message)});
+    table.Add({one.with_name.empty() ? "(deleted)" : Printable(one.with_name),
+               FormatCount(one.unread), LineOf(one.last_message)});
   }
   table.Print();
   SayNext(page.next);

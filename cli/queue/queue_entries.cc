@@ -138,6 +138,7 @@ Json ToJson(const core::EffectDescription& effect) {
             {"users", UinsJson(effect.users)},
             {"value_bytes", effect.value_bytes}};
   }
+  if (effect.table == "erase") return {{"effect", "erase"}, {"users", UinsJson(effect.users)}};
   if (effect.table == "trim") {
     return {{"effect", "trim"},
             {"epoch", ToJson(effect.stamp.epoch)},

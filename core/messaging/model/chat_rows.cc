@@ -182,7 +182,11 @@ FeedNote NoteOfRow(FeedType type, AccountKind kind, std::string_view key, const 
   FeedNote note{type, OwnerOfKey(key), kind, stamp};
   note.hash = XXH3_64bits(change.data(), change.size());
   if (TableOf(key) == Table::kMember) note.other = UserOfMemberKey(key);
-  if (TableOf(key) == Table::kRecord) note.row = key;
+  if (TableOf(key) == Table::kRecord) {
+    const std::string_view own_key = KeyOfRecordKey(key);
+    note.row = key.substr(0, key.size() - own_key.size());
+    note.row += EncodeNumber(XXH3_64bits(own_key.data(), own_key.size()));
+  }
   return note;
 }
 

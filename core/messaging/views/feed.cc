@@ -48,7 +48,36 @@ uint64_t TakeVarint(std::string_view* bytes) {
   return number;
 }
 
-FeedItem ItemOf(const StoreView& store, uint16_t shards, const FeedNote& note, int64_t at_ms) {
+// A note has only a hash of its record's key, because the key must not outlive a deleted user. The
+// record's row, or its tombstone, has the key.
+class RecordKeys {
+ public:
+  // Returns the row's key, or an empty string.
+  std::string Find(const StoreView& store, uint16_t shards, const FeedNote& note) {
+    if (ReplicatedTableOf(note.row) != Table::kRecord) return "";
+    const ShardId shard = ShardOf(note.subject, shards);
+    const std::string_view table = TableOfRecordKey(note.row);
+    if (const auto known = by_hash_.find(note.row); known != by_hash_.end()) return known->second;
+    // The index of changes has each key at its last version, which is this one or a later one.
+    store.Scan(RecordChangeKey(shard, note.subject, table, note.stamp),
+               PrefixEnd(RecordChangePrefix(shard, note.subject, table)),
+               [&](std::string_view, std::string_view key) {
+                 bytes_read_ += key.size();
+                 const std::string hashed = NoteOfRow(note.type, note.kind, key, {}).row;
+                 by_hash_[hashed] = key;
+                 return hashed != note.row;
+               });
+    return by_hash_[note.row];
+  }
+  size_t bytes_read() const { return bytes_read_; }
+
+ private:
+  std::map<std::string, std::string> by_hash_;
+  size_t bytes_read_ = 0;
+};
+
+FeedItem ItemOf(const StoreView& store, uint16_t shards, const FeedNote& note, int64_t at_ms,
+                RecordKeys* record_keys) {
   FeedItem item;
   item.change = {fmt::format("{:016x}{:016x}", note.subject.value(), note.hash),
                  note.type,
@@ -65,11 +94,11 @@ FeedItem ItemOf(const StoreView& store, uint16_t shards, const FeedNote& note, i
     if (item.message && note.kind == AccountKind::kUser) item.message->to = note.subject;
   } else if (note.type <= FeedType::kAccountDeleted) {
     item.account = FindAccount(store, shards, note.subject);
-  } else if (ReplicatedTableOf(note.row) == Table::kRecord) {
-    item.change.table = TableOfRecordKey(note.row);
-    item.change.key = KeyOfRecordKey(note.row);
+  } else if (const std::string key = record_keys->Find(store, shards, note); !key.empty()) {
+    item.change.table = TableOfRecordKey(key);
+    item.change.key = KeyOfRecordKey(key);
     item.change.version = note.stamp;
-    const std::optional<Row> row = ReadRow(store, note.row);
+    const std::optional<Row> row = ReadRow(store, key);
     if (row && !row->deleted && row->stamp == note.stamp) {
       item.change.value = DecodeRecord(row->value).value_or(Record()).value;
     }
@@ -132,7 +161,10 @@ class FeedReader {
     bool operator==(const Progress&) const = default;
   };
 
-  bool IsFull() const { return items_.size() >= limits_.items_max || bytes_ >= limits_.bytes_max; }
+  bool IsFull() const {
+    return items_.size() >= limits_.items_max ||
+           bytes_ + record_keys_.bytes_read() >= limits_.bytes_max;
+  }
 
   void Advance(StreamId stream, Seq end) {
     Progress& at = read_[stream];
@@ -165,8 +197,8 @@ class FeedReader {
     }
     for (; at->notes < row.notes.size(); ++at->notes) {
       if (IsFull()) return false;
-      const FeedItem& item =
-          items_.emplace_back(ItemOf(store_, context_.shards, row.notes[at->notes], row.at_ms));
+      const FeedItem& item = items_.emplace_back(
+          ItemOf(store_, context_.shards, row.notes[at->notes], row.at_ms, &record_keys_));
       if (item.message) bytes_ += item.message->body.size();
       if (item.change.value) bytes_ += item.change.value->size();
       if (item.account) bytes_ += kProfileBytesMax;
@@ -182,6 +214,7 @@ class FeedReader {
   std::vector<Position> ends_;
   std::map<StreamId, Progress> read_;
   size_t turn_ = 0;
+  RecordKeys record_keys_;
   std::vector<FeedItem> items_;
   size_t bytes_ = 0;
 };
