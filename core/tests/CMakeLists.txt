@@ -3,4 +3,5 @@ homeport_library(messaging_world messaging/world.cc USES core/messaging/evaluate
 
 homeport_test(core_test *_test.cc SCHEMAS probe.capnp USES core/net core/os)
 homeport_test(security_test security/*_test.cc USES core/net core/tokens core/messaging/values)
-homeport_test(messaging_test messaging/*/*_test.cc WITH_BUGS NO_THREADS USES messaging_world)
+homeport_test(messaging_test messaging/*/*_test.cc WITH_BUGS NO_THREADS
+  USES messaging_world core/messaging/views)

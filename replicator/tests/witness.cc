@@ -68,7 +68,7 @@ void Witness::SeeIntent(const core::PendingIntent& pending) {
   const auto& [origin, seq] = sent_in_.at(message.id);
   if (seq > takeovers_.CutOf(origin)) return;
   for (const Uin user : intent->target.users) {
-    auto& sendings = sent_on_[{message.id, user}];
+    auto& sendings = sent_on_[{message.id, message.revision, user}];
     const auto [at, first] = sendings.try_emplace(intent->target.epoch, place);
     // What a dead region sent on beyond the cut its heir sends on again.
     if (first || at->second == place || IsBeyondCut(place)) continue;
@@ -120,6 +120,8 @@ void Witness::SeePut(StreamId stream, core::wire::Put::Reader put) {
   if (table == core::Table::kInbox) return;        // a recall writes under the item's own stamp
   if (table == core::Table::kJournal) return;      // nobody's; of a dead region its heir copies it
   if (table == core::Table::kRegionState) return;  // nobody's, either
+  // Their keys begin with no account.
+  if (table == core::Table::kClusterMark || table == core::Table::kRetiredName) return;
   const std::string_view value(put.getValue().asChars().begin(), put.getValue().size());
   if (table == core::Table::kAccount) {
     const auto account = core::DecodeAccount(value);

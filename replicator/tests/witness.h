@@ -60,8 +60,10 @@ class Witness {
   std::map<std::pair<core::Uin, core::MastershipEpoch>, core::Incarnation> writers_;
   // The first entry known elsewhere by which a message was sent.
   std::map<core::MessageId, std::pair<core::StreamId, core::Seq>> sent_in_;
-  // By the epoch behind the address.
-  std::map<std::pair<core::MessageId, core::Uin>, std::map<core::MastershipEpoch, Place>> sent_on_;
+  // By the epoch behind the address. Each revision of a message is sent once.
+  std::map<std::tuple<core::MessageId, core::Stamp, core::Uin>,
+           std::map<core::MastershipEpoch, Place>>
+      sent_on_;
   std::map<uint64_t, Holder> ids_;
   // By the streams of the region that gave the id.
 };

@@ -129,3 +129,5 @@ endif()
 
 include(console.cmake)
 include(dashboard.cmake)
+include(conversations.cmake)
+include(sdk.cmake)

@@ -15,6 +15,8 @@
 #include <string>
 #include <vector>
 
+#include <thread>
+#include "core/io/clock.h"
 #include "quorum_queue/storage/record_offsets.h"
 #include "quorum_queue/storage/segment_format.h"
 #include "quorum_queue/tests/temp_dir.h"
@@ -532,6 +534,29 @@ TEST(SegmentLogTest, StaleRecordsOfAReusedSegmentNeverComeBack) {
     append();
     log.log->Sync();
   }
+}
+
+TEST(SegmentLogTest, SegmentsGrowOldOnlyWhileEarlierOnesAreReleased) {
+  TempDir dir;
+  TestLog log(dir.path());
+  log.options.segment_age_max = core::Duration(1);
+  log.options.prepared_segments = 4;
+  ASSERT_TRUE(log.Open().ok());
+  const auto becomes_old = [&] {
+    const core::Instant end = core::SteadyNow() + std::chrono::seconds(30);
+    while (!log.log->IsSegmentOld() && core::SteadyNow() < end) std::this_thread::yield();
+    return log.log->IsSegmentOld();
+  };
+  for (int i = 0; i < 2; ++i) {
+    log.Append("record", "");
+    ASSERT_TRUE(becomes_old());
+    ASSERT_TRUE(log.log->StartSegment().ok());
+  }
+  const RecordNumber last = log.Append("checkpoint", "");
+  log.log->Sync();
+  EXPECT_FALSE(log.log->IsSegmentOld());
+  log.log->Release(last);
+  EXPECT_TRUE(becomes_old());
 }
 
 TEST(SegmentLogTest, ReleaseWaitsForTheRecordsThatReplaceTheOldOnes) {

@@ -24,32 +24,36 @@ using core::Uin;
 const std::string kOddName("a\0\xff b", 5);
 
 std::vector<core::ChangeCommand> EveryChange() {
-  return {core::RegisterDevice{Uin(30), 31, kOddName},
-          core::RemoveDevice{Uin(32), core::DeviceNumber(33)},
-          core::SetProfile{Uin(34), {{"a", kOddName}, {"b", ""}}},
-          core::AskContact{Uin(35), Uin(36), kOddName},
-          core::DeleteContact{Uin(37), Uin(38)},
-          core::BlockContact{Uin(39), Uin(40), true},
-          core::RemarkContact{Uin(41), Uin(42), kOddName},
-          core::RecallMessage{Uin(43), ClientMessageId(44)},
-          core::CreateGroup{Uin(45), kOddName, Uin(46), "title"},
-          core::RenameGroup{Uin(47), Uin(48), kOddName},
-          core::CloseGroup{Uin(49), Uin(50), true},
-          core::AddMember{Uin(51), Uin(52), Uin(53)},
-          core::RemoveMember{Uin(54), Uin(55), Uin(56)},
-          core::TransferGroup{Uin(57), Uin(58), Uin(59)},
-          core::MarkRead{Uin(60), Uin(61), {{62, 63}, core::Version(64)}},
-          core::PutRecord{Uin(65),
-                          "table",
-                          kOddName,
-                          std::string(300, '\xfe'),
-                          {},
-                          core::Stamp{{74, 75}, core::Version(76)}},
-          core::DeleteRecord{Uin(66), "table", kOddName, ClientMessageId(73)},
-          core::MoveHome{Uin(67), Incarnation(68)},
-          core::TakeHandle{Uin(69), kOddName, 70, 71},
-          core::ReleaseHandle{Uin(71), kOddName, Uin(72), ClientMessageId(73)},
-          core::ResolveConflict{Uin(73), kOddName, 74, {{75, 76}, core::Version(77)}, true}};
+  return {
+      core::RegisterDevice{Uin(30), 31, kOddName},
+      core::RemoveDevice{Uin(32), core::DeviceNumber(33)},
+      core::SetProfile{Uin(34), {{"a", kOddName}, {"b", ""}}},
+      core::AskContact{Uin(35), Uin(36), kOddName},
+      core::DeleteContact{Uin(37), Uin(38)},
+      core::BlockContact{Uin(39), Uin(40), true},
+      core::RemarkContact{Uin(41), Uin(42), kOddName},
+      core::RecallMessage{Uin(43), ClientMessageId(44)},
+      core::CreateGroup{Uin(45), kOddName, Uin(46), "title"},
+      core::RenameGroup{Uin(47), Uin(48), kOddName},
+      core::CloseGroup{Uin(49), Uin(50), true},
+      core::AddMember{Uin(51), Uin(52), Uin(53)},
+      core::RemoveMember{Uin(54), Uin(55), Uin(56)},
+      core::TransferGroup{Uin(57), Uin(58), Uin(59)},
+      core::MarkRead{Uin(60), Uin(61), {{62, 63}, core::Version(64)}},
+      core::PutRecord{Uin(65),
+                      "table",
+                      kOddName,
+                      std::string(300, '\xfe'),
+                      {},
+                      core::Stamp{{74, 75}, core::Version(76)}},
+      core::DeleteRecord{Uin(66), "table", kOddName, ClientMessageId(73)},
+      core::MoveHome{Uin(67), Incarnation(68)},
+      core::TakeHandle{Uin(69), kOddName, 70, 71},
+      core::ReleaseHandle{Uin(71), kOddName, Uin(72), ClientMessageId(73)},
+      core::ResolveConflict{Uin(73), kOddName, 74, {{75, 76}, core::Version(77)}, true},
+      core::EditMessage{Uin(78), ClientMessageId(79), kOddName, "text/plain", ClientMessageId(80)},
+      core::DeleteUser{Uin(81)},
+      core::DeleteGroup{Uin(82), Uin(83)}};
 }
 
 core::RegionState ABlock() {
@@ -107,7 +111,15 @@ std::vector<RequestBody> EveryRequest() {
           HandlesOfRequest{Uin(84), true},
           core::AllocateIds{85, ShardId(86)},
           RelayEntriesRequest{StreamId(Incarnation(3), ShardId(4)), core::Seq(5)},
-          ConflictsRequest{{ShardId(6), kOddName}}};
+          ConflictsRequest{{ShardId(6), kOddName}},
+          core::EnableFormat{6},
+          ConversationsRequest{Uin(1), kOddName, 2},
+          HistoryRequest{Uin(1), Uin(2), kOddName, 3},
+          GroupsRequest{Uin(1), Uin(2), 3},
+          ExportRequest{Uin(1), kOddName},
+          FeedRequest{kOddName, 1, 2},
+          TypingRequest{Uin(1), Uin(2), true, false},
+          SignalsRequest{Uin(1), Uin(2), kOddName, 3}};
 }
 
 AccountView AccountOf(uint64_t n) {
@@ -237,7 +249,19 @@ std::vector<ResponseBody> EveryResponse() {
       core::OwnedHandles{{{"harbour", kOddName, 1, 2, Uin(3)}}, 4},
       RelayEntriesAnswer{"record", kOddName},
       TwoConflicts(),
-      ConflictsPage{}};
+      ConflictsPage{},
+      ChatResponse(ConversationsPage{{{{}, "title", 3, {}}}, "next"}),
+      ChatResponse(HistoryPage{{SyncedMessage()}, "next"}),
+      ChatResponse(GroupsPage{{AccountView()}, Uin(4)}),
+      ChatResponse(ExportPage{{"{}"}, "next"}),
+      ChatResponse(
+          FeedPage{{{{"id", core::FeedType::kRecordPut, 1, Uin(2), {}, Uin(3), "t", "k", ""},
+                     SyncedMessage(),
+                     AccountView()}},
+                   "next",
+                   true}),
+      ChatResponse(TypingNoted{5}),
+      ChatResponse(Signals{true, {{Uin(6), kOddName}}, "state"})};
 }
 
 // Encoding is a function of all fields, so equal bytes after a round trip mean that no field was

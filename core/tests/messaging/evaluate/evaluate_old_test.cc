@@ -116,6 +116,16 @@ TEST_F(OldRowsTest, AfterATakeoverAllIsRemembered) {
   world_.Pass(61 * kDay);
   world_.TrimInboxes(0);
   EXPECT_FALSE(world_.Run(0, Send(alice_, 1, bob_, "hello")).changed);
+
+  // In format 6, the ids of messages from well after the failover expire again.
+  world_.Run(0, EnableFormat{kChatFormat});
+  world_.TrimInboxes(0);
+  world_.Pass(31 * kDay);
+  world_.Run(0, Send(alice_, 2, bob_, "later"));
+  world_.Pass(61 * kDay);
+  world_.TrimInboxes(0);
+  EXPECT_TRUE(world_.Run(0, Send(alice_, 2, bob_, "later")).changed);
+  EXPECT_FALSE(world_.Run(0, Send(alice_, 1, bob_, "hello")).changed);
 }
 
 TEST_F(OldRowsTest, WhatWasSentToNobodyIsDroppedAfterAMonth) {
