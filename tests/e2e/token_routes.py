@@ -33,9 +33,18 @@ def expectations(w, owner):
         "send": (OWNER, {"from": me, "group": team, "client_message_id": "1", "text": "hello"}),
         "sequenced": (OWNER, {"group": team, "sender": me, "client_message_id": "1",
                               "wait_ms": 30000}),
+        "edit": (OWNER, {"from": me, "message": "1", "text": "edited"}),
         "recall": (OWNER, {"from": me, "client_message_id": "1"}),
         "sync": (OWNER, user),
         "news": (OWNER, user),
+        "conversations": (OWNER, user),
+        "messages": (OWNER, {**user, "with": w.mallory.uin}),
+        "groups": (OWNER, user),
+        "typing": (OWNER, {"from": me, "to": peer}),
+        "signals": (OWNER, {**user, "with": w.mallory.uin}),
+        "presence": (SERVICE, user),
+        "export": (OWNER, user),
+        "feed": (SERVICE, {"cursor": "now"}),
         "mark_read": (OWNER, {**user, "with": w.mallory.uin, "through": place}),
         "set_profile": (OWNER, {**user, "profile": [{"name": "city", "value": "Xi'an"}]}),
         "register_device": (OWNER, {**user, "install": "7"}),
@@ -46,6 +55,7 @@ def expectations(w, owner):
         "delete_contact": (OWNER, pair),
         "put_record": (OWNER, {**record, "value": "v"}),
         "records": (OWNER, {**user, "table": "drafts"}),
+        "get_record": (OWNER, record),
         "delete_record": (OWNER, record),
         "join": (OWNER, {"group": w.room, **user}),
         "leave": (OWNER, {"group": w.room, **user}),
@@ -55,7 +65,9 @@ def expectations(w, owner):
         "add_member": (OWNER, {**by, "user": w.alice.uin}),
         "remove_member": (OWNER, {**by, "user": w.alice.uin}),
         "transfer_group": (OWNER, {**by, "to": me}),
+        "delete_group": (OWNER, by),
         "revoke": (OWNER, user),
+        "delete_user": (OWNER, user),
     }
 
 
@@ -94,4 +106,9 @@ def walk(w, where, *ports):
         response = w.must(where, w.service if who == SERVICE else owner.token, name, args)
         if name == "reserve_handle":
             expected["take_handle"][1].update(response)
-    w.expect(401, where, owner.token, "sync", owner.inbox, "revoked:")
+        if name == "revoke":
+            w.expect(401, where, owner.token, "sync", owner.inbox, "revoked:")
+            c.wait_for("a token from after the revocation works",
+                       lambda: w.call(where, owner.new_token(), "sync", owner.inbox)[0] == 200)
+            owner.token = owner.new_token()
+    w.expect(401, where, owner.token, "sync", owner.inbox, "deleted:")

@@ -118,6 +118,14 @@ def groups(w):
     for route, args in (("join", {"user": me}), ("add_member", {"by": me, "user": me}),
                         ("close_group", {"by": me, "closed": False})):
         w.expect(403, "hk", w.mallory.token, route, {"group": team, **args})
+    for where, (route, key, peer) in itertools.product(("sh", "hk"), (
+            ("typing", "from", "group"), ("signals", "user", "with"),
+            ("messages", "user", "with"))):
+        w.must(where, member.token, route, {key: member.uin, peer: team})
+        for claimed in (me, member.uin):
+            w.expect(403, where, w.mallory.token, route, {key: claimed, peer: team})
+    for by in ({}, {"by": "0"}, {"by": member.uin}, {"by": w.alice.uin}):
+        w.expect(403, "hk", member.token, "delete_group", {"group": team, **by})
     w.expect(403, "sh", member.token, "reserve_handle", {"owner": team, "name": name})
     w.must("sh", w.alice.token, "reserve_handle", {"owner": team, "name": name})
     w.must("sh", w.alice.token, "remove_member", membership)
@@ -132,8 +140,16 @@ def service_scope(w):
     w.must("sh", w.service, "send", {"from": w.mallory.uin, "to": w.alice.uin, "text": "for her",
                                      "client_message_id": next(w.numbers)})
     w.expect(403, "sh", w.alice.token, "create", {"kind": "user", "name": "twin", "home": "hk"})
-    c.check(w.must("sh", w.service, "find", {"kind": "user", "name": "twin"})
-            == {"account": None, "bound": None}, "the refused account has left nothing")
+    group = {"name": "twin", "owner": w.alice.uin}
+    w.expect(403, "sh", w.alice.token, "create_group", group)
+    stream = w.stream("sh", w.alice.token)
+    for route, args in (("create", {"kind": "user", "name": "twin"}), ("create_group", group)):
+        response = stream.ask(route, args)
+        c.check(response.get("error", {}).get("status") == 403, response)
+    stream.close()
+    for kind in ("user", "group"):
+        c.check(w.must("sh", w.service, "find", {"kind": kind, "name": "twin"})
+                == {"account": None, "bound": None}, "the refused account has left nothing")
 
     backend = ("--token-file", cluster.token_file("service", w.service))
     alice = ("--token-file", cluster.token_file("alice", w.alice.token))
