@@ -36,6 +36,48 @@ def check_a_changed_result_is_noticed(cluster: Cluster) -> None:
     check(changes == ['homeport user show carol: .home was "ca" and is "hk"'], changes)
 
 
+def check_views_show_old_data(cluster: Cluster, reads: list[Any]) -> None:
+    """The three views agree with the inboxes and the groups that the release has shown."""
+    groups = [read["output"] for read in reads if read["command"][:2] == ["group", "show"]]
+    inboxes = {read["command"][1]: read["output"]["messages"] for read in reads
+               if read["command"][0] == "sync" and len(read["command"]) == 2}
+    check(groups and any(inboxes.values()), "the recording has groups and messages")
+    for user, inbox in inboxes.items():
+        names = {group["name"] for group in cluster.json("user", "groups", user)["groups"]}
+        check(names == {group["name"] for group in groups
+                        if any(one["name"] == user for one in group["members"])},
+              f"{user} is in {names}")
+        conversations: dict[str, list[Any]] = {}
+        for message in reversed(inbox):
+            if not message.get("recall"):
+                peer = message["group"] or message.get("to", message["from"])
+                conversations.setdefault(peer, []).append(message)
+        listed = {one["with_name"]: one
+                  for one in cluster.json("conversation", "list", user)["conversations"]}
+        for peer, messages in conversations.items():
+            check(peer in listed, f"{user} has no conversation with {peer}: {listed}")
+            check_conversation(cluster, user, listed[peer], messages)
+
+
+def check_conversation(cluster: Cluster, user: str, listed: Any, recorded: list[Any]) -> None:
+    def content(message: Any) -> list[Any]:
+        return [message.get(key) for key in ("id", "place", "text", "base64", "event", "recalled")]
+
+    def position(item: Any) -> list[int]:
+        return [int(part) for part in item["place"].split(".")] if item else []
+
+    option = "--group" if listed["kind"] == "group" else "--with"
+    history = cluster.json("conversation", "history", user, option, listed["with_name"])["messages"]
+    # The history also has what the user sent without a device, which sync does not show.
+    ids = {one["id"] for one in recorded}
+    shown = [content(one) for one in history if one["id"] in ids or one["sender_name"] != user]
+    check(shown == [content(one) for one in recorded], f"{user}: {history} for {recorded}")
+    unread = sum(one["from"] != user and "event" not in one
+                 and position(one) > position(listed["read"]) for one in recorded)
+    check(listed["last_message"] == history[0] and listed["unread"] == unread,
+          f"{user} has {unread} unread messages in {listed}")
+
+
 def check_retries_deliver_nothing(cluster: Cluster, recording: Any) -> None:
     """Old client message ids return the old message ids, and leave every inbox as it was."""
     check_reads_are_unchanged(cluster, recording["sends"])
@@ -104,6 +146,7 @@ def main() -> None:
         cluster.settle()
         check_reads_are_unchanged(cluster, recording["reads"])
         check_a_changed_result_is_noticed(cluster)
+        check_views_show_old_data(cluster, recording["reads"])
         check_retries_deliver_nothing(cluster, recording)
         check_old_tokens_return_only_new_messages(cluster, recording)
         check_ids_are_not_reused(cluster, recording)

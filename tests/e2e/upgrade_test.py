@@ -9,6 +9,7 @@ import threading
 import tomllib
 
 import cluster as c
+from chat_cluster import Client, becomes, same, texts
 from node_cluster import Traffic
 from secure_cluster import run_stories
 
@@ -142,6 +143,57 @@ def stops_and_resumes():
         c.check(cluster.json("status")["configs_agree"], "every process has the new setting")
 
 
+class OldChat:
+    """A conversation and a group that a release from before format 6 has stored."""
+
+    def __init__(self, cluster):
+        self.client = client = Client(cluster.region("sh")["api"])
+        self.ann, self.ben = client.user("ann"), client.user("ben", "hk")
+        self.room = client("create", kind="group", name="room")["account"]["uin"]
+        cluster.run("verify")
+        client("join", group=self.room, user=self.ben)
+        self.sent = ["old"]
+        key = client.send(self.ann, "old", to=self.ben)
+        self.new_calls = {
+            "edit": {"from_": self.ann, "message": key, "text": "edited"},
+            "send": {"from_": self.ben, "to": self.ann, "text": "typed",
+                     "content_type": "text/plain", "client_message_id": "1000000"},
+            "delete_user": {"user": client.user("cat", "hk")},
+            "delete_group": {"group": self.room},
+            "feed": {}}
+
+    def change_after_rollback(self):
+        """The old release does not maintain the indexes that the new one has built."""
+        self.sent.insert(0, "after the rollback")
+        self.client.send(self.ann, self.sent[0], to=self.ben)
+        self.client("leave", group=self.room, user=self.ben)
+        self.room = self.client("create", kind="group", name="other")["account"]["uin"]
+        self.client("join", group=self.room, user=self.ben)
+
+    def check_before_finalize(self):
+        client, ann, ben = self.client, self.ann, self.ben
+        becomes(lambda: texts(client.history(ben, ann)), self.sent)
+        same(client.overview(ben), [(ann.name, len(self.sent), self.sent[0])])
+        same([one["uin"] for one in client.pages("groups", user=ben)], [self.room])
+        c.wait_for("typing is shown", lambda: client("typing", from_=ann, to=ben)
+                   and client("signals", user=ben, with_=ann)["typing"])
+        for route, args in self.new_calls.items():
+            client.refused(403, "upgrade finalize", route, **args)
+
+    def check_after_finalize(self):
+        client = self.client
+        for route, args in self.new_calls.items():
+            client(route, **args)
+        becomes(lambda: texts(client.history(self.ben, self.ann)),
+                ["typed", *self.sent[:-1], "edited"])
+        c.wait_for("the feed has the changes", lambda: {"message.edited", "account.deleted"}
+                   <= {one["type"] for one in client.events(limit=1000)[0]})
+        client("leave", group=self.room, user=self.ben)
+        c.wait_for("sync shows that he has left", lambda: any(
+            one["group"] == self.room and not one["member"]
+            for one in client("sync", user=self.ben).get("memberships", [])))
+
+
 def from_release():
     old_bin = os.environ["HOMEPORT_OLD_BIN"]
     old, new = version_of(old_bin), version_of(os.environ["HOMEPORT_BIN"])
@@ -149,6 +201,7 @@ def from_release():
         return print(f"both programs have version {new}, so there is nothing to roll back")
     with ManagedCluster(old_bin) as cluster:
         cluster.await_healthy()
+        chat = OldChat(cluster)
         with Traffic(cluster) as traffic:
             c.check(set(cluster.versions().values()) == {old}, cluster.versions())
             cluster.upgrade("--region", "sh")
@@ -160,16 +213,23 @@ def from_release():
             cluster.upgrade()
             traffic.flows("after the upgrade")
             cluster.run("backup", "create", "--to", f"{cluster.root}/backups")
-            cluster.refused(REFUSED, "upgrade finalize", "region", "remove", "hk", "--confirm=hk")
+            if old.startswith("0.1."):  # Later releases create clusters that allow this.
+                cluster.refused(REFUSED, "upgrade finalize",
+                                "region", "remove", "hk", "--confirm=hk")
+            chat.check_before_finalize()
 
             cluster.upgrade("--to", old)
             traffic.flows("after the rollback")
             c.check(set(cluster.versions().values()) == {old}, cluster.versions())
             subprocess.run([f"{old_bin}/homeport", "history", "--data", cluster.data],
                            check=True, capture_output=True)
+            chat.change_after_rollback()
 
             cluster.upgrade()
-            c.check(cluster.json("upgrade", "finalize")["changed"], "it is finalized")
+            chat.check_before_finalize()
+            finalized = cluster.json("upgrade", "finalize")
+            same((finalized["changed"], finalized["format"]), (True, 6))
+            chat.check_after_finalize()
             cluster.refused(REFUSED, "cannot be rolled back",
                             "upgrade", "apply", "--to", old, "--hook", cluster.hook)
             traffic.flows("after finalizing")
