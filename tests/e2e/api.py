@@ -87,6 +87,7 @@ class WebSocket:
     def __init__(self, address, path="/v1/stream", headers="", timeout=60, window=None, tls=None):
         host, port = address.split("://")[-1].rsplit(":", 1)
         self.sock = socket.socket()
+        self.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # As browsers do.
         if window:
             self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, window)
         self.sock.settimeout(timeout)
