@@ -42,6 +42,10 @@ Status FollowFeed(router::Client& client, FollowOptions options,
                      core::ReadTextFile(options.cursor_file, kCursorBytesMax));
     request.cursor = text;
     std::erase_if(request.cursor, [](unsigned char c) { return std::isspace(c) != 0; });
+    if (request.cursor.empty()) {
+      return Status::BadRequest(options.cursor_file +
+                                " holds no cursor; delete the file to start anew");
+    }
   }
   while (!is_feed_stopped) {
     const Result<router::FeedPage> page = client.Call(request);

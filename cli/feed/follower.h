@@ -20,8 +20,8 @@ struct FollowOptions {
   std::function<void()> on_started = {};  // Called once the first page has been handled.
 };
 
-// Calls `handle` for each event, and saves the cursor after each page. Returns ok after a signal, and
-// otherwise the first error of `handle`, or one of the cluster that waiting will not cure.
+// Calls `handle` for each event, and saves the cursor after each page. Returns ok after a signal,
+// and otherwise the first error of `handle`, or one of the cluster that waiting will not cure.
 Status FollowFeed(router::Client& client, FollowOptions options,
                   const std::function<Status(const router::FeedEvent&)>& handle);
 

@@ -101,8 +101,8 @@ class NodeProcess {
   }
 
  private:
-  // A host may learn of a new region, and start its first node, before `host setup` has formatted the
-  // region's directory. If the node made its own directory then, the region would never begin.
+  // A host may learn of a new region, and start its first node, before `host setup` has formatted
+  // the region's directory. If the node made its own directory then, the region would never begin.
   Status AwaitFormatting() {
     const auto is_formatted = [&] {
       return core::Exists(config_.DirectoryOf(region_) + "/IDENTITY") ||

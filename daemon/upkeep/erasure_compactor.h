@@ -1,6 +1,6 @@
-// ErasureCompactor rewrites a row store's files some time after an account has been deleted, because
-// RocksDB may otherwise keep deleted rows indefinitely. One compaction covers all deletions before
-// it. Its state is in the store, so a restart continues it.
+// ErasureCompactor rewrites a row store's files some time after an account has been deleted,
+// because RocksDB may otherwise keep deleted rows indefinitely. One compaction covers all deletions
+// before it. Its state is in the store, so a restart continues it.
 #pragma once
 
 #include <atomic>

@@ -147,8 +147,9 @@ class SegmentLog {
   virtual void Release(RecordNumber record) = 0;
   virtual uint64_t bytes() const = 0;  // on disk, in segments not released
 
-  // Returns whether the current segment has been in use for `segment_age_max`. Call StartSegment then,
-  // so that a quiet log does not keep trimmed records for ever. Such a segment's file is not reused.
+  // Returns whether the current segment has been in use for `segment_age_max`. Call StartSegment
+  // then, so that a quiet log does not keep trimmed records for ever. Such a segment's file is not
+  // reused.
   virtual bool IsSegmentOld() const { return false; }
 };
 

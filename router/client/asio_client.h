@@ -4,9 +4,9 @@
 //   Result<MessageId> sent = co_await client.Send(alice, id, bob, false, "hello");
 //
 // Each call has the arguments and the result of the Client's method of that name, and throws
-// nothing. Any Asio completion token may follow the arguments. Calls cannot be cancelled, but end at
-// ClientOptions::timeout. Use the object on one thread or strand. Destroy it before the executor's
-// context; calls that are still in flight then never complete.
+// nothing. Any Asio completion token may follow the arguments. Calls cannot be cancelled, but end
+// at ClientOptions::timeout. Use the object on one thread or strand. Destroy it before the
+// executor's context; calls that are still in flight then never complete.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -14,8 +14,10 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <deque>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include "router/client/client.h"
@@ -24,6 +26,28 @@ namespace homeport::router {
 
 class AsioClient {
   using Awaited = boost::asio::use_awaitable_t<>;
+
+  struct Operation {
+    virtual ~Operation() = default;
+    // Calls the handler. The caller runs on the executor `current`.
+    virtual void Complete(const boost::asio::any_io_executor& current) = 0;
+  };
+
+  template <class Handler, class Value>
+  struct OperationOf final : Operation {
+    explicit OperationOf(Handler given) : handler(std::move(given)) {}
+    void Complete(const boost::asio::any_io_executor& current) override {
+      const boost::asio::any_io_executor own =
+          boost::asio::get_associated_executor(handler, current);
+      if (own == current) return std::move(handler)(std::move(*result));
+      boost::asio::post(own, [call = std::move(handler), value = std::move(*result)]() mutable {
+        std::move(call)(std::move(value));
+      });
+    }
+
+    Handler handler;
+    std::optional<Result<Value>> result;
+  };
 
   // Pumps the client for as long as it has calls in flight.
   class Loop : public std::enable_shared_from_this<Loop> {
@@ -35,6 +59,11 @@ class AsioClient {
     }
     Client& client() { return *client_; }
     boost::asio::any_io_executor executor() { return timer_.get_executor(); }
+    // The handler runs later, outside the client's callback, so that it may call anything.
+    void Finish(std::shared_ptr<Operation> operation) {
+      finished_.push_back(std::move(operation));
+      PumpSoon();
+    }
 
     // All calls that start before the executor's next turn share one Pump.
     void PumpSoon() {
@@ -53,6 +82,13 @@ class AsioClient {
     void Pump() {
       is_posted_ = false;
       const core::Duration quiet = client_->Pump();
+      if (!finished_.empty()) PumpSoon();  // Also if a handler throws.
+      for (const boost::asio::any_io_executor current = executor(); !finished_.empty();) {
+        const std::shared_ptr<Operation> operation = std::move(finished_.front());
+        finished_.pop_front();
+        operation->Complete(current);
+      }
+      if (is_posted_) return;
       if (client_->in_flight() == 0) {  // io_context::run may return.
         timer_.cancel();
         for (Watched& watched : watched_) watched.descriptor.cancel();
@@ -84,6 +120,7 @@ class AsioClient {
     const std::unique_ptr<Client> client_;
     boost::asio::steady_timer timer_;
     std::list<Watched> watched_;
+    std::deque<std::shared_ptr<Operation>> finished_;
     bool is_posted_ = false;
   };
 
@@ -93,11 +130,10 @@ class AsioClient {
     auto begin = [loop = loop_.get(),
                   start = std::move(start)]<class Handler>(Handler handler) mutable {
       // A callback must be copyable, and a handler need not be.
-      start(loop->client(), [loop, shared = std::make_shared<Handler>(std::move(handler))](
-                                const Result<Value>& result) {
-        boost::asio::post(
-            boost::asio::get_associated_executor(*shared, loop->executor()),
-            [shared, copy = result]() mutable { std::move (*shared)(std::move(copy)); });
+      auto operation = std::make_shared<OperationOf<Handler, Value>>(std::move(handler));
+      start(loop->client(), [loop, operation = std::move(operation)](const Result<Value>& result) {
+        operation->result = result;
+        loop->Finish(operation);
       });
       loop->PumpSoon();
     };

@@ -254,8 +254,8 @@ class Client {
   }
 
   // ---- In place of Poll, for an event loop of your own. asio_client.h uses them.
-  // Does all that is possible without waiting. Call it again after starting a call, when a descriptor
-  // is readable, and at the latest after the time that it returns.
+  // Does all that is possible without waiting. Call it again after starting a call, when a
+  // descriptor is readable, and at the latest after the time that it returns.
   virtual core::Duration Pump() {
     Poll(core::Duration(0));
     return std::chrono::milliseconds(1);

@@ -6,7 +6,7 @@
 
 namespace homeport::router {
 
-// Serves until `stop` is set and notified. It ignores `options.endpoint`. Returns kIo if an address
+// Serves until `stop` is set. It ignores `options.endpoint`. Returns kIo if an address
 // is in use.
 core::Status ServeEdge(core::Context& context, const GatewayHostOptions& options,
                        const std::atomic<bool>& stop);

@@ -21,8 +21,8 @@
 
 namespace homeport::router {
 
-// The subject under which polls wait for an account's signals. No account has it, and if two accounts
-// share one, a poll is only tried once more than needed.
+// The subject under which polls wait for an account's signals. No account has it, and if two
+// accounts share one, a poll is only tried once more than needed.
 inline core::Uin SignalsOf(core::Uin account) {
   return core::Uin(core::IdCounter(account.value()));
 }

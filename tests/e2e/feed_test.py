@@ -167,6 +167,8 @@ def tail(cluster):
     cluster.settle()
     same(bodies(parse_lines(cluster.run(*command, "--no-follow"))), ["meanwhile"])
     same(cluster.run(*command, "--no-follow"), b"")
+    file.write_text("\n")
+    cluster.refused(18, "holds no cursor", *command, "--no-follow")
 
 
 def webhooks(cluster):

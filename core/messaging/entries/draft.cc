@@ -12,7 +12,7 @@ namespace {
 
 // What a list element or struct costs around its bytes, rounded up: an estimate may be too high,
 // not too low.
-constexpr uint64_t kEntryBytes = 192;
+constexpr uint64_t kEntryBytes = 128;
 constexpr uint64_t kRowBytes = 80;
 constexpr uint64_t kTrimBytes = 96;
 constexpr uint64_t kIntentBytes = 192;
@@ -23,6 +23,7 @@ constexpr uint64_t kReportBytes = 64;
 constexpr uint64_t kPositionBytes = 24;
 constexpr uint64_t kAwayBytes = 32;
 constexpr uint64_t kNoteBytes = 80;
+constexpr uint64_t kFeedRowBytes = 64;
 
 }  // namespace
 
@@ -107,7 +108,7 @@ void Draft::Erase(ErasedRange range) {
 
 void Draft::Note(FeedNote note) {
   if (!records_feed_ || note.kind == AccountKind::kPartition) return;
-  bytes_ += kNoteBytes + note.row.size();
+  bytes_ += (has_notes() ? 0 : kFeedRowBytes) + kNoteBytes + note.row.size();
   feed_.notes.push_back(std::move(note));
 }
 

@@ -1,6 +1,6 @@
-// How a row store removes the rows of a deleted account. It leaves no tombstones, because their keys
-// would keep what is to be forgotten. The account's own row takes their place: it refuses the rows
-// that a former home's stream brings late.
+// How a row store removes the rows of a deleted account. It leaves no tombstones, because their
+// keys would keep what is to be forgotten. The account's own row takes their place: it refuses the
+// rows that a former home's stream brings late.
 #pragma once
 
 #include <array>

@@ -9,8 +9,8 @@ namespace homeport::core {
 
 CommandResult Evaluate(Evaluator::Impl& shard, const EnableFormat& command);
 
-// ---- Edits. An edit travels as its message did, with the whole message and a higher revision. If it
-// overtakes the original, it is delivered in its place.
+// ---- Edits. An edit travels as its message did, with the whole message and a higher revision. If
+// it overtakes the original, it is delivered in its place.
 
 // Returns why a message cannot have this body and content type, or ok.
 Status CheckContent(const Evaluator::Impl& shard, std::string_view body,
@@ -32,8 +32,8 @@ CommandResult Evaluate(Evaluator::Impl& shard, const DeleteGroup& command);
 void BeginDeletion(Evaluator::Impl& shard, Uin uin);
 // Consumes any intent for a deleted account that is served here.
 void TakeForDeleted(Evaluator::Impl& shard, Uin uin, const Intent& intent);
-// Call this on learning of a deletion. A failover may have kept its effects here and lost the deletion
-// itself, which the account's home then repeats.
+// Call this on learning of a deletion. A failover may have kept its effects here and lost the
+// deletion itself, which the account's home then repeats.
 void ConfirmDeletion(Evaluator::Impl& shard, Uin uin);
 void ReleaseName(Evaluator::Impl& shard, const Erasure& erasure);
 // If the user owned the group, its earliest other member inherits it, or else it is deleted.

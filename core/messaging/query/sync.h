@@ -48,8 +48,8 @@ Result<SyncPage> ReadSync(const StoreView& store, const SyncContext& context, co
 Result<SyncPage> ReadSync(const StoreView& store, const SyncContext& context, Uin user,
                           DeviceNumber device, std::string_view snapshot, const SyncLimits& limits);
 
-// Decodes an inbox item, and looks up the group's message if the item refers to one. It does not set
-// the position. Returns kUnavailable if the group's message has not reached this store.
+// Decodes an inbox item, and looks up the group's message if the item refers to one. It does not
+// set the position. Returns kUnavailable if the group's message has not reached this store.
 Status ReadItem(const StoreView& store, uint16_t shards, std::string_view value, SyncMessage* out);
 // Returns whether a failover has lost that position of the group, so that its message never comes.
 bool IsBeyondCut(const StoreView& store, uint16_t shards, Uin group, uint64_t group_seq);

@@ -44,7 +44,7 @@ struct FeedNote {
   Stamp stamp = {};      // A message's position in the inbox or group, or else the row's stamp.
   Uin other = {};        // The sender or the member.
   uint64_t hash = 0;     // Identifies the change among those of its subject.
-  std::string row = {};  // A record's key in the row store.
+  std::string row = {};  // A record's key in the row store, with its last part hashed.
 };
 
 // A change, with its content as it is now. The content is absent if it has expired or been deleted.

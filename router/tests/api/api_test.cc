@@ -227,7 +227,7 @@ TEST(ApiTest, RefusesWhatIsNoPath) {
   EXPECT_EQ(Refused("GET", "/").http_status, 404);
   EXPECT_EQ(Refused("GET", "").http_status, 404);
   EXPECT_EQ(Refused("GET", "/v1/send/").http_status, 404);
-  EXPECT_EQ(Refused("GET", "/v1/groups/members").http_status, 404);
+  EXPECT_EQ(Refused("GET", "/v1/groups/1/2/members").http_status, 404);
   const ApiError other = Refused("DELETE", "/v1/send");
   EXPECT_EQ(other.http_status, 405);
   EXPECT_EQ(other.allow, "POST");

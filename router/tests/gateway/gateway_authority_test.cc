@@ -39,6 +39,7 @@ std::vector<RequestBody> AdminRequests() {
           core::ChangeCommand(core::ResolveConflict{}),
           core::OrderRegion{},
           core::WriteJournal{},
+          core::EnableFormat{},
           AddQueueGroupRequest{2, {endpoint, endpoint, endpoint}},
           DrainQueueGroupRequest{1},
           JournalRequest{},
