@@ -544,7 +544,7 @@ TEST(ShardPrimaryTest, LeavesRoomForCommandsWhenIntentsFloodIt) {
 
 TEST(ShardPrimaryTest, TakesTurnsAmongTheSourcesOfIntents) {
   ShardBench bench;
-  bench.options.entry_bytes_max = 1000;
+  bench.options.entry_bytes_max = 1024;
   bench.options.entries_per_turn_max = 1;
   bench.StartReady();
   const Uin alice = NewUser(bench, "alice");

@@ -1,5 +1,6 @@
 // Edits, deletions and the change feed in simulated regions.
 #include <fmt/format.h>
+#include "core/messaging/model/keys.h"
 #include "core/messaging/views/feed.h"
 #include "replicator/tests/chat.h"
 #include "replicator/tests/failovers.h"
