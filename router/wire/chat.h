@@ -20,7 +20,7 @@ inline constexpr uint32_t kFeedEventsDefault = 100;
 inline constexpr uint32_t kFeedEventsMax = 1000;
 
 struct ListedConversation : ConversationView {
-  std::string title;  // Of a group.
+  std::string title;  // Only a group has a title.
   uint64_t unread = 0;
   SyncedMessage last_message;
 };

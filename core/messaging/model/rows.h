@@ -48,7 +48,7 @@ struct Remembered {
   bool recalled = false;
   bool to_sender = false;    // of the owner's own to a group: its other devices get it from there
   uint32_t fingerprint = 0;  // The body's fingerprint, if the owner sent it. See fingerprint.h.
-  std::string content_type = {};  // Of the owner's own message.
+  std::string content_type = {};  // It is set only if the owner sent the message.
   // These are set once the message has been edited.
   Stamp revision = {};
   MastershipEpoch first_epoch = {};

@@ -84,7 +84,7 @@ struct SyncMessage {
   // (sender_epoch, id), across moves and takeovers, too.
   MastershipEpoch sender_epoch = {};
   std::string content_type = {};
-  Stamp revision = {};  // Of the edit that the body comes from, or Stamp(). The highest one counts.
+  Stamp revision = {};  // The edit that the body comes from, or Stamp(). The highest one wins.
   int64_t edited_at_ms = 0;
   bool is_edit = false;  // This item announces a new body for the message with its id.
 
