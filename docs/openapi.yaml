@@ -18,6 +18,12 @@ info:
     expired or revoked token returns UNAUTHENTICATED (401). A valid token that does not allow the
     request returns REFUSED (403). docs/security.md says who may call what. Without `[auth]`, no
     route needs a token.
+
+    Any request may have the header `Homeport-Timeout-Ms`, which says how many more milliseconds
+    the caller waits. It must be an integer from 1 to 3600000, or the response is BAD_REQUEST (400).
+    The default is 10 s. The server never starts a request later than that, and returns OVERLOADED
+    (429) instead. An overloaded region also sheds requests by class and by user, as
+    docs/overload.md explains. A request that returns OVERLOADED had no effect.
 servers:
   - url: "{scheme}://{address}"
     description: The `api` address of a region, a gateway or an edge
@@ -608,6 +614,9 @@ paths:
         a StreamAuth, within 10 s, and the server responds with a StreamAuthenticated. Send another
         StreamAuth to renew the token. If the token is missing, invalid, expired or revoked, the
         server sends an error and closes the WebSocket with the code 4401.
+
+        A call may have `timeout_ms` beside its `id`, with the same meaning as the header
+        `Homeport-Timeout-Ms`.
       security: []
       responses:
         "101": {description: "The WebSocket is open"}
@@ -675,7 +684,17 @@ components:
           type: object
           required: [region, api, epoch]
           properties: {region: {type: string}, api: {type: string, nullable: true}, epoch: {$ref: "#/components/schemas/Epoch"}}
-        retry_after_ms: {type: integer}
+        retry_after_ms: {type: integer, description: "With OVERLOADED, the least time to wait before a retry"}
+        shed_class:
+          type: string
+          enum: [sync, send, group_send, bulk]
+          description: >
+            The class of a request that overload control shed. For `retry_after_ms`, the same user's
+            requests of this class and of lower ones would be refused too. From highest to lowest,
+            the classes are `sync` (syncs with a token, waits for notifications, read marks and
+            ordinary reads), `send` (one-to-one sends and other writes), `group_send` (group sends,
+            typing and presence) and `bulk` (first syncs, exports, account lists and imports). It is
+            absent if a rate limit or an expired timeout caused the OVERLOADED.
         owner: {$ref: "#/components/schemas/Id"}
         first: {$ref: "#/components/schemas/Id"}
         from: {$ref: "#/components/schemas/Id"}

@@ -1,10 +1,14 @@
+import { AdmissionLevels } from "./admission.js";
 import { Endpoints } from "./endpoints.js";
+import { RetryBudget } from "./retry_budget.js";
 import type { ConnectOptions } from "./types.js";
 import { within } from "./timing.js";
 
-/** What a client needs to reach a cluster: its URLs, the current token and the time limits. */
+/** What a client needs to reach a cluster: its URLs, the current token and its limits. */
 export class Access {
   readonly endpoints: Endpoints;
+  readonly levels = new AdmissionLevels();
+  readonly budget = new RetryBudget();
   readonly attemptMs: number;
   readonly retryMs: number;
   readonly backoffMaxMs: number;

@@ -1,8 +1,9 @@
 import type { Access } from "./access.js";
+import { Attempts } from "./attempts.js";
 import { HomeportError, toHomeportError, unavailable } from "./errors.js";
 import type { Emitter, Status } from "./events.js";
 import { Socket } from "./socket.js";
-import { Backoff, Condition, sleep } from "./timing.js";
+import { Backoff, Condition, jittered, sleep } from "./timing.js";
 import type { Args, Operation, Result } from "./types.js";
 
 /** A connection that was online for this long resets the backoff. */
@@ -19,14 +20,13 @@ export async function callPatiently<O extends Operation>(
   operation: O,
   args: Args<O>,
 ): Promise<Result<O>> {
-  const backoff = new Backoff(socket.attemptMs);
+  const attempts = new Attempts(socket.access, operation, args, Infinity);
   for (;;) {
+    await attempts.admit(socket.closed);
     try {
-      return await socket.call(operation, args);
+      return await attempts.record(socket.call(operation, args));
     } catch (cause) {
-      const { code, problem } = toHomeportError(cause);
-      if (code !== "OVERLOADED") throw cause;
-      await sleep((problem?.retry_after_ms ?? 0) + backoff.next(), socket.closed);
+      if (toHomeportError(cause).code !== "OVERLOADED") throw cause;
     }
   }
 }
@@ -73,6 +73,9 @@ export class Connection {
         const error = await this.#use(url, serve).catch(toHomeportError);
         if (this.#isPermanent(error)) return this.close(error);
         this.#setStatus({ state: "connecting", error });
+        if (error.code === "OVERLOADED") {
+          await sleep(jittered(error.problem?.retry_after_ms), this.#stopped.signal);
+        }
         // Another URL is of no use if the token is the problem.
         const tryAnother = error.transient && this.#socket !== undefined;
         if (tryAnother) endpoints.failed(url);
@@ -91,20 +94,21 @@ export class Connection {
     args: Args<O>,
     retryMs = this.#access.retryMs,
   ): Promise<Result<O>> {
-    const deadline = performance.now() + retryMs;
+    const attempts = new Attempts(this.#access, operation, args, retryMs);
     const backoff = new Backoff(this.#access.backoffMaxMs);
     for (;;) {
+      await attempts.admit(this.#stopped.signal);
       this.throwIfClosed();
       try {
         if (this.#status.state !== "online" || !this.#socket)
           throw unavailable("the client is offline");
-        return await this.#socket.call(operation, args);
+        return await attempts.record(this.#socket.call(operation, args));
       } catch (cause) {
         this.throwIfClosed();
         const error = toHomeportError(cause);
-        const leftMs = deadline - performance.now();
-        if (!error.transient || leftMs <= 0) throw error;
-        await this.pause(Math.min(leftMs, (error.problem?.retry_after_ms ?? 0) + backoff.next()));
+        attempts.throwIfFinal(error);
+        if (error.code !== "OVERLOADED")
+          await this.pause(Math.min(attempts.leftMs, backoff.next()));
       }
     }
   }
@@ -145,7 +149,7 @@ export class Connection {
     this.#onlineSince = Infinity;
     this.#token = await this.#access.token(this.#stopped.signal);
     this.throwIfClosed();
-    const socket = (this.#socket = new Socket(url, this.#access.attemptMs));
+    const socket = (this.#socket = new Socket(url, this.#access));
     const online = () => {
       if (this.#status.state === "online" || socket.error) return;
       this.#onlineSince = performance.now();
@@ -164,7 +168,7 @@ export class Connection {
 
   async #discover(socket: Socket): Promise<void> {
     // An edge may serve this user although the region that it asks for `hello` is down.
-    const hello = await socket.call("hello", {}).catch(() => undefined);
+    const hello = await socket.hello().catch(() => undefined);
     for (const { api } of hello?.regions ?? []) this.#access.endpoints.learn(api);
   }
 

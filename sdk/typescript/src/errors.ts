@@ -7,13 +7,19 @@ export class HomeportError extends Error {
   constructor(
     readonly code: string,
     detail: string,
-    /** The server's response. It is absent if the error arose in the client or in the network. */
+    /**
+     * The server's response, or the one it would give if the client refused the request early. It
+     * is absent for other errors that arose in the client or in the network.
+     */
     readonly problem?: Schemas["Problem"],
   ) {
     super(`${code}: ${detail}`);
   }
 
-  /** Whether the same request may succeed later or elsewhere. Its outcome so far is unknown. */
+  /**
+   * Whether the same request may succeed later or elsewhere. Its outcome so far is unknown, unless
+   * the code is `OVERLOADED`, which means that it had no effect.
+   */
   get transient(): boolean {
     const isServerFault = (this.problem?.status ?? 0) >= 500;
     return isServerFault || ["MOVED", "OVERLOADED", "UNAVAILABLE"].includes(this.code);

@@ -1,9 +1,10 @@
 import { Access } from "./access.js";
+import { Attempts } from "./attempts.js";
 import { HomeportError, fromProblem, toHomeportError } from "./errors.js";
 import { routes } from "./generated/routes.js";
 import { encodeRequest, waitOf } from "./json.js";
-import { randomId } from "./platform.js";
-import { Backoff, sleep, within } from "./timing.js";
+import { platform, randomId } from "./platform.js";
+import { Backoff, sleep, timeoutToSend, within } from "./timing.js";
 import type { Args, ConnectOptions, Operation, Result, Schemas } from "./types.js";
 
 const FEED_WAIT_MS = 20_000;
@@ -64,12 +65,16 @@ async function exchange(
   url: string,
   { method, target, body }: HttpRequest,
   token: string | undefined,
+  timeoutMs: number | undefined,
   signal: AbortSignal,
 ): Promise<unknown> {
   const headers = new Headers();
   if (token !== undefined) headers.set("Authorization", `Bearer ${token}`);
   if (body !== undefined) headers.set("Content-Type", "application/json");
-  const response = await fetch(url + target, { method, headers, body, signal, redirect: "error" });
+  if (timeoutMs !== undefined) headers.set("Homeport-Timeout-Ms", String(timeoutMs));
+  // `fetch` repeats a request once after status 421. With redirect "error", Node.js has not kept the
+  // body for that, and reports a network failure instead of MOVED. Neither mode follows a redirect.
+  const response = await fetch(url + target, { method, headers, body, signal, redirect: "manual" });
   if (response.ok) return response.json();
   if (response.headers.get("Content-Type")?.startsWith("application/problem+json")) {
     throw fromProblem((await response.json()) as Schemas["Problem"]);
@@ -82,6 +87,8 @@ export class HttpClient {
   readonly #access: Access;
   /** The URL that served the last call, or to which a call was redirected. */
   #preferred?: string;
+  /** The URLs that have shed a request, and are thus new enough to allow the timeout in CORS. */
+  readonly #allowTimeout = new Set<string>();
 
   constructor(options: ConnectOptions | Access) {
     this.#access = options instanceof Access ? options : new Access(options);
@@ -98,31 +105,31 @@ export class HttpClient {
   ): Promise<Result<O>> {
     const { endpoints, backoffMaxMs } = this.#access;
     const request = requestOf(operation, args);
-    const deadline = performance.now() + retryMs;
+    const attempts = new Attempts(this.#access, operation, args, retryMs);
     const backoff = new Backoff(backoffMaxMs);
-    for (;;) {
-      let pauseMs = backoff.next();
+    rounds: for (;;) {
       for (const url of endpoints.round(() => this.#preferred)) {
+        await attempts.admit(signal);
         try {
-          const result = await this.#attempt(url, request, waitOf(args), signal);
+          const result = await attempts.record(this.#attempt(url, request, waitOf(args), signal));
           this.#preferred = url;
           return result as Result<O>;
         } catch (cause) {
           signal?.throwIfAborted();
           const error = toHomeportError(cause);
-          const retryAfterMs = error.problem?.retry_after_ms ?? 0;
-          if (!error.transient) throw error;
-          if (error.code !== "OVERLOADED") {
+          if (error.problem?.shed_class) this.#allowTimeout.add(url);
+          if (error.transient && error.code !== "OVERLOADED") {
             endpoints.failed(url);
+            this.#allowTimeout.delete(url);
             this.#preferred = endpoints.learn(error.problem?.home?.api);
           }
-          if (performance.now() + retryAfterMs >= deadline) throw error;
+          attempts.throwIfFinal(error);
           onRetry?.(error);
-          pauseMs += retryAfterMs;
-          if (error.code === "OVERLOADED") break;
+          // Every other URL leads to the same overloaded home.
+          if (error.code === "OVERLOADED") continue rounds;
         }
       }
-      await sleep(Math.min(pauseMs, deadline - performance.now()), signal);
+      await sleep(Math.min(backoff.next(), attempts.leftMs), signal);
     }
   }
 
@@ -153,12 +160,14 @@ export class HttpClient {
 
   /** Sends a request to one URL, and once more with a fresh token if the cached one is refused. */
   async #attempt(url: string, request: HttpRequest, waitMs: number, signal?: AbortSignal) {
+    const withTimeout = !platform.enforcesCors || this.#allowTimeout.has(url);
+    const timeoutMs = withTimeout ? timeoutToSend(this.#access.attemptMs, waitMs) : undefined;
     for (let mayRenew = this.#access.renewable; ; mayRenew = false) {
       const token = await this.#access.token(signal);
       signal?.throwIfAborted();
       const cancel = new AbortController();
       try {
-        const response = exchange(url, request, token, cancel.signal);
+        const response = exchange(url, request, token, timeoutMs, cancel.signal);
         return await within(
           this.#access.attemptMs + waitMs,
           `a request to ${url}`,

@@ -4,6 +4,7 @@ import NodeSocket from "ws";
 import { platform } from "./platform.js";
 
 platform.fillRandom = randomFillSync;
+platform.enforcesCors = false;
 platform.openSocket = (url) => {
   const socket = new NodeSocket(url);
   const close = socket.close.bind(socket);

@@ -1,5 +1,7 @@
-/** What differs between browsers and Node.js. The entry point node.ts replaces both functions. */
+/** What differs between browsers and Node.js. The entry point node.ts replaces all of it. */
 export const platform = {
+  /** Whether `fetch` fails if the server's preflight does not allow one of the headers. */
+  enforcesCors: true,
   openSocket: (url: string): WebSocket => new WebSocket(url),
   fillRandom: (array: BigUint64Array<ArrayBuffer>): unknown => crypto.getRandomValues(array),
 };

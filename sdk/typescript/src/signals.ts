@@ -1,6 +1,7 @@
 import type { Connection } from "./connection.js";
 import { toHomeportError } from "./errors.js";
 import { isolated } from "./events.js";
+import { jittered } from "./timing.js";
 import type { Recipient, Schemas } from "./types.js";
 
 const TYPING_REPEAT_MS = 3000;
@@ -58,10 +59,9 @@ export class Signals {
       const signals = await this.#connection.call("signals", args, 0);
       return { signals, pauseMs: holds ? 0 : POLL_MS };
     } catch (error) {
-      return {
-        signals: UNKNOWN,
-        pauseMs: toHomeportError(error).transient ? POLL_MS : REFUSED_POLL_MS,
-      };
+      const { transient, problem } = toHomeportError(error);
+      const pauseMs = (transient ? POLL_MS : REFUSED_POLL_MS) + jittered(problem?.retry_after_ms);
+      return { signals: UNKNOWN, pauseMs };
     } finally {
       if (holds) this.#held--;
     }

@@ -1,7 +1,8 @@
+import type { Access } from "./access.js";
 import { HomeportError, fromProblem, toHomeportError, unavailable } from "./errors.js";
 import { encodeRequest, waitOf } from "./json.js";
 import { platform } from "./platform.js";
-import { Condition } from "./timing.js";
+import { Condition, jittered, sleep, timeoutToSend } from "./timing.js";
 import type { Args, Operation, Result, Schemas } from "./types.js";
 
 const IN_FLIGHT_MAX = 16; // The server's limit.
@@ -34,15 +35,19 @@ export class Socket {
   readonly #news = new Condition();
   readonly #connectTimer: ReturnType<typeof setTimeout>;
   #nextId = 1;
+  /** Whether the server is known to accept `timeout_ms`. */
+  #acceptsTimeout = false;
+  /** When the pause after a refused subscription ends. */
+  #resubscribeAt = 0;
   #error?: HomeportError;
 
   constructor(
     readonly url: string,
-    readonly attemptMs: number,
+    readonly access: Access,
   ) {
     this.#socket = platform.openSocket(`${url.replace(/^http/, "ws")}/v1/stream`);
     const fail = () => this.close(unavailable(`the connection to ${url} failed`));
-    this.#connectTimer = setTimeout(fail, Math.min(attemptMs, CONNECT_MS_MAX));
+    this.#connectTimer = setTimeout(fail, Math.min(access.attemptMs, CONNECT_MS_MAX));
     this.#socket.onerror = (event) => {
       const reason = "message" in event ? `: ${String(event.message)}` : ""; // Browsers hide it.
       this.close(unavailable(`the connection to ${url} failed${reason}`));
@@ -75,11 +80,26 @@ export class Socket {
   }
 
   call<O extends Operation>(operation: O, args: Args<O>): Promise<Result<O>> {
-    return this.#request(operation, args);
+    return this.#request(operation, args, { withTimeout: this.#acceptsTimeout });
+  }
+
+  /**
+   * Calls `hello`, and learns from it whether later calls may carry `timeout_ms`. An older server
+   * rejects that key with `BAD_REQUEST`, which would make the outbox drop a message.
+   */
+  async hello(): Promise<Result<"hello">> {
+    try {
+      const hello = await this.#request<Result<"hello">>("hello", {}, { withTimeout: true });
+      this.#acceptsTimeout = true;
+      return hello;
+    } catch (error) {
+      if (toHomeportError(error).code !== "BAD_REQUEST") throw error;
+      return this.call("hello", {});
+    }
   }
 
   authenticate(token: string): Promise<Schemas["StreamAuthenticated"]["auth"]> {
-    return this.#request("auth", { token });
+    return this.#request("auth", { token }, { withTimeout: false });
   }
 
   /** Acknowledges a sync token, and resolves when there is newer data, after `ms`, or on close. */
@@ -87,6 +107,9 @@ export class Socket {
     if (this.#error) return;
     this.#socket.send(encodeRequest({ subscribe }));
     await this.#news.wait(ms, this.closed);
+    while (!this.closed.aborted && performance.now() < this.#resubscribeAt) {
+      await sleep(this.#resubscribeAt - performance.now(), this.closed);
+    }
   }
 
   /** Closes the socket. Unfinished calls fail with `UNAVAILABLE`, as their outcome is unknown. */
@@ -103,12 +126,14 @@ export class Socket {
     this.#closed.abort();
   }
 
-  #request<T>(name: string, args: object): Promise<T> {
+  #request<T>(name: string, args: object, { withTimeout }: { withTimeout: boolean }): Promise<T> {
     return new Promise((resolve, reject) => {
       if (this.#error) throw unavailable(`the connection ended (${this.#error.message})`);
       const id = this.#nextId++;
-      const text = encodeRequest({ id, [name]: args });
-      this.#queued.push({ id, name, text, waitMs: waitOf(args), resolve, reject });
+      const waitMs = waitOf(args);
+      const timeout_ms = withTimeout ? timeoutToSend(this.access.attemptMs, waitMs) : undefined;
+      const text = encodeRequest({ id, timeout_ms, [name]: args });
+      this.#queued.push({ id, name, text, waitMs, resolve, reject });
       this.#flush();
     });
   }
@@ -118,7 +143,7 @@ export class Socket {
       const call = this.#queued.shift();
       if (!call) return;
       const expire = () => this.close(unavailable(`${this.url} did not respond to ${call.name}`));
-      call.timer = setTimeout(expire, this.attemptMs + call.waitMs);
+      call.timer = setTimeout(expire, this.access.attemptMs + call.waitMs);
       this.#inFlight.set(call.id, call);
       this.#socket.send(call.text);
     }
@@ -137,8 +162,11 @@ export class Socket {
   }
 
   #notified({ news, moved, replaced, error }: Frame): void {
-    if (news || error?.title === "OVERLOADED") {
-      this.#news.notify(); // If the rate limit refused the subscription, the sync backs off.
+    if (news) {
+      this.#news.notify();
+    } else if (error?.title === "OVERLOADED") {
+      this.#resubscribeAt = performance.now() + jittered(error.retry_after_ms);
+      this.#news.notify();
     } else if (moved) {
       const detail = `the user's home is ${moved.region}`;
       this.close(

@@ -2,6 +2,8 @@ import { unavailable } from "./errors.js";
 
 const TIMER_MS_MAX = 2 ** 31 - 1;
 const BACKOFF_FIRST_MS = 200;
+const SERVER_TIMEOUT_MS = 10_000;
+const SERVER_TIMEOUT_MS_MAX = 3_600_000;
 
 /** Lets any number of tasks wait for the next notification. */
 export class Condition {
@@ -26,6 +28,12 @@ export class Condition {
   notify(): void {
     for (const wake of this.#waiters) wake();
   }
+
+  /** Wakes only the task that has waited longest. */
+  notifyOne(): void {
+    const [wake] = this.#waiters;
+    wake?.();
+  }
 }
 
 /** Resolves after `ms`, or once `signal` is aborted. */
@@ -45,6 +53,17 @@ export function within<T>(
     throw unavailable(`${what} did not finish within ${ms} ms`);
   });
   return Promise.race([work, expiry]).finally(() => settled.notify());
+}
+
+/** Returns the timeout to send with a request, or nothing if the server's default ends first. */
+export function timeoutToSend(attemptMs: number, waitMs: number): number | undefined {
+  if (attemptMs >= SERVER_TIMEOUT_MS) return undefined;
+  return Math.min(Math.max(Math.floor(attemptMs + waitMs), 1), SERVER_TIMEOUT_MS_MAX);
+}
+
+/** Returns a random pause of 1 to 1.5 times a refusal's `retry_after_ms`. */
+export function jittered(retryAfterMs = 0): number {
+  return retryAfterMs * (1 + Math.random() / 2);
 }
 
 /** Exponential backoff with full jitter, so that clients that fail together return apart. */

@@ -27,7 +27,8 @@ export class FakeGateway {
     const server = createServer((request, response) => {
       void text(request).then((body) => {
         const token = request.headers.authorization;
-        const result = gateway.#handle("http", { target: request.url, token, body });
+        const timeout_ms = request.headers["homeport-timeout-ms"];
+        const result = gateway.#handle("http", { target: request.url, token, timeout_ms, body });
         if (result === "drop") response.destroy();
         if (typeof result === "string") return;
         const error = result.error as Schemas["Problem"] | undefined;
@@ -48,15 +49,15 @@ export class FakeGateway {
     return gateway;
   }
 
-  /** Returns one argument of every call with this name so far. */
+  /** Returns one argument of every call with this name so far, or its arrival time for `at`. */
   seen(name: string, argument = "user"): unknown[] {
     return (this.#calls.get(name) ?? []).map((args) => args[argument]);
   }
 
   #serve(socket: WebSocket, frame: string): void {
-    const { id, ...request } = JSON.parse(frame) as Record<string, Fields>;
+    const { id, timeout_ms, ...request } = JSON.parse(frame) as Record<string, Fields>;
     for (const [name, args] of Object.entries(request)) {
-      const result = this.#handle(name, args);
+      const result = this.#handle(name, { ...args, timeout_ms });
       if (result === "drop") socket.terminate();
       if (typeof result === "string") return;
       socket.send(JSON.stringify(result.error || !id ? { id, ...result } : { id, [name]: result }));
@@ -64,7 +65,7 @@ export class FakeGateway {
   }
 
   #handle(name: string, args: Fields) {
-    const calls = [...(this.#calls.get(name) ?? []), args];
+    const calls = [...(this.#calls.get(name) ?? []), { ...args, at: performance.now() }];
     this.#calls.set(name, calls);
     return this.handlers[name]?.(args, calls.length) ?? this.#usual(name, args);
   }

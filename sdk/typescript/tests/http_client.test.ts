@@ -82,3 +82,11 @@ test("pauses are spread over the whole range below the limit", () => {
   const tenths = new Set(Array.from({ length: 2000 }, () => Math.floor(backoff.next() / 100)));
   assert.deepEqual([...tenths].sort(), [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
 });
+
+test("a request with a body follows MOVED", async (t) => {
+  const home = await FakeGateway.start(t);
+  const moved = problem("MOVED", 421, { home: { api: home.url } });
+  const { url } = await FakeGateway.start(t, { http: () => moved });
+  await new HttpClient({ urls: [url] }).call("put_record", { ...RECORD, value: "v" });
+  assert.equal(home.seen("http").length, 1);
+});

@@ -798,6 +798,7 @@ export interface paths {
         /**
          * Opens a WebSocket for requests and notifications (see docs/gateway.md)
          * @description The upgrade request needs no token. If the cluster has `[auth]`, the first message must be a StreamAuth, within 10 s, and the server responds with a StreamAuthenticated. Send another StreamAuth to renew the token. If the token is missing, invalid, expired or revoked, the server sends an error and closes the WebSocket with the code 4401.
+         *     A call may have `timeout_ms` beside its `id`, with the same meaning as the header `Homeport-Timeout-Ms`.
          */
         get: operations["stream"];
         put?: never;
@@ -849,7 +850,13 @@ export interface components {
                 api: string | null;
                 epoch: components["schemas"]["Epoch"];
             };
+            /** @description With OVERLOADED, the least time to wait before a retry */
             retry_after_ms?: number;
+            /**
+             * @description The class of a request that overload control shed. For `retry_after_ms`, the same user's requests of this class and of lower ones would be refused too. From highest to lowest, the classes are `sync` (syncs with a token, waits for notifications, read marks and ordinary reads), `send` (one-to-one sends and other writes), `group_send` (group sends, typing and presence) and `bulk` (first syncs, exports, account lists and imports). It is absent if a rate limit or an expired timeout caused the OVERLOADED.
+             * @enum {string}
+             */
+            shed_class?: "sync" | "send" | "group_send" | "bulk";
             owner?: components["schemas"]["Id"];
             first?: components["schemas"]["Id"];
             from?: components["schemas"]["Id"];
