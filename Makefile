@@ -104,13 +104,12 @@ FUZZ_SECONDS := 60
 fuzz: fuzzer  ## libFuzzer, with clang: FUZZ_SECONDS=60 for each target
 	@tests/fuzz/run.sh $(FUZZ_SECONDS)
 
-bench: build  ## Speed of the queue and of messages, on this machine
-	@scripts/install-deps.sh fio
-	@$(BUILD)/bin/homeport bench queue --size 1024 --inflight 1024 --seconds 5 --limits
-	@$(BUILD)/bin/homeport bench queue --size 100 --inflight 1024 --seconds 5
-	@$(BUILD)/bin/homeport bench queue --size 16384 --inflight 256 --seconds 5
-	@$(BUILD)/bin/homeport bench queue --size 1024 --inflight 1 --seconds 5
-	@$(BUILD)/bin/homeport bench messages
+# Options of bench/compare.py.
+BENCH :=
+bench: build  ## Homeport beside PostgreSQL, Redis and NATS, and under overload: BENCH="--only queue"
+	@bench/baselines/install.sh
+	@cmake --build $(BUILD) --parallel $(JOBS) --target bare_quorum
+	@bench/compare.py --bin $(BUILD)/bin --results $(BUILD)/bench.json --chart $(BUILD)/bench.svg $(BENCH)
 
 # What the programs are not made of.
 NO_SOURCES := ':!*.md' ':!*.py' ':!*/tests/*' ':!tests' ':!docs' ':!docker' ':!scripts' ':!.*' \
