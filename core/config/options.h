@@ -59,6 +59,8 @@ struct MessagingOptions {
   std::chrono::milliseconds feed_retention = std::chrono::hours(24);  // 0 turns the feed off.
   // How long the files of row stores and logs may keep data that has been deleted or trimmed.
   std::chrono::milliseconds erase_within = std::chrono::hours(7 * 24);
+  // How many accounts each shard's evaluator keeps in each of its cache's two generations.
+  size_t accounts_cached_max = 50'000;
 
   // A log keeps about a dozen used segment files for reuse, and all must be gone in time.
   std::chrono::milliseconds SegmentAgeMax() const {

@@ -1,9 +1,15 @@
 #include "core/store/buffered_store.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace homeport::core {
 namespace {
+
+// These limits are for each of a cache's two generations.
+constexpr size_t kAbsentRowsMax = 6'000;
+constexpr size_t kRunsMax = 50'000;
+constexpr size_t kSmallCacheBytesMax = 4 << 20;
 
 std::optional<std::string> Copy(const std::optional<std::string_view>& value) {
   return value.has_value() ? std::optional<std::string>(*value) : std::nullopt;
@@ -53,7 +59,8 @@ BufferedStore::BufferedStore(Store* store, BufferedStoreOptions options)
       waiting_(std::make_unique<StoreLayer>(options.bytes_max + options.bytes_max / 4)),
       writing_(std::make_unique<StoreLayer>(options.bytes_max + options.bytes_max / 4)),
       read_(options.rows_read_max, options.rows_read_bytes_max),
-      ends_(options.rows_read_max, options.rows_read_bytes_max),
+      absent_(kAbsentRowsMax, kSmallCacheBytesMax),
+      ends_(std::min(options.rows_read_max, kRunsMax), kSmallCacheBytesMax),
       scanned_(options.scanned_bytes_max) {}
 
 BufferedStore::~BufferedStore() {
@@ -73,9 +80,15 @@ std::optional<std::string> BufferedStore::Get(std::string_view key) const {
   if (!run.empty() && ends_.IsBeyond(*this, run, key)) return std::nullopt;
   const HashedKey hashed(key);
   if (!options_.is_read_again(key)) return LookUp(hashed);
+  const bool is_mostly_absent = options_.is_mostly_absent(key);
+  if (is_mostly_absent && absent_.Find(hashed) != nullptr) return std::nullopt;
   if (const RowCache::Row* known = read_.Find(hashed)) return Copy(known->value());
   std::optional<std::string> value = LookUp(hashed);
-  if (!value.has_value() || value->size() <= options_.read_bytes_max) read_.Add(hashed, value);
+  if (!value.has_value()) {
+    (is_mostly_absent ? absent_ : read_).Add(hashed, value);
+  } else if (value->size() <= options_.read_bytes_max) {
+    read_.Add(hashed, value);
+  }
   return value;
 }
 
@@ -108,6 +121,7 @@ Status BufferedStore::Write(const WriteBatch& batch) {
 }
 
 void BufferedStore::UpdateRead(const HashedKey& key, std::optional<std::string_view> value) {
+  if (options_.is_mostly_absent(key.key)) absent_.Erase(key);
   if (value.has_value() && value->size() > options_.read_bytes_max) {
     read_.Erase(key);
   } else {

@@ -54,6 +54,9 @@ struct BufferedStoreOptions {
   BackgroundJob* background = nullptr;
   // Instead of Write, for a store below that needs no copy of each row in a batch.
   std::function<Status(const StoreLayer&)> write_layer = nullptr;
+  // Whether a key is one of very many that are looked up but rarely exist. Their absence is cached
+  // only briefly, so that it does not push out rows.
+  bool (*is_mostly_absent)(std::string_view key) = [](std::string_view) { return false; };
 };
 
 class BufferedStore : public Store {
@@ -92,6 +95,7 @@ class BufferedStore : public Store {
   std::unique_ptr<StoreLayer> writing_;  // on its way to the store below, or refused by it
   bool under_way_ = false;               // in the background
   mutable RowCache read_;                // as reads see them
+  mutable RowCache absent_;
   mutable RunEnds ends_;
   mutable ScanCache scanned_;  // of the store below, since `writing_` was emptied last
 };

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/store/row_cache.h"
 #include "core/store/store.h"
@@ -29,32 +30,38 @@ class RunEnds {
   // or more; each key that was put into `store` was told to Put.
   bool IsBeyond(const StoreView& store, std::string_view run, std::string_view key) {
     const HashedKey name(run);
-    const RowCache::Row* known = runs_.Find(name);
-    if (known == nullptr) {
-      runs_.Add(name, std::string(1, 1));
+    if (const RowCache::Row* known = runs_.Find(name)) return key > *known->value();
+    Asks& asks = asks_[name.hash % kAskSlots];
+    const auto tag = static_cast<uint16_t>(name.hash >> 48);
+    if (asks.tag != tag) {
+      // The run that is asked about most often keeps the slot.
+      asks = asks.count > 1 ? Asks{asks.tag, static_cast<uint8_t>(asks.count - 1)} : Asks{tag, 1};
       return false;
     }
-    const std::string_view value = *known->value();
-    if (IsEnd(value)) return key > value;
-    if (value[0] < kAsksBeforeSeek) {
-      runs_.Update(name, std::string(1, static_cast<char>(value[0] + 1)));
-      return false;
-    }
+    if (asks.count++ < kAsksBeforeSeek) return false;
+    asks = {};
     const auto last = store.Last(run, PrefixEnd(run));
-    runs_.Update(name, last.has_value() ? std::string_view(last->first) : run);
+    runs_.Add(name, last.has_value() ? std::string_view(last->first) : run);
     return false;
   }
   void Put(std::string_view run, std::string_view key) {
     const HashedKey name(run);
     const RowCache::Row* known = runs_.Find(name);
-    if (known != nullptr && IsEnd(*known->value()) && key > *known->value()) {
+    if (known != nullptr && key > *known->value()) {
       runs_.Update(name, key);
     }
   }
 
  private:
-  static bool IsEnd(std::string_view value) { return value.size() > 1; }
-  RowCache runs_;  // by prefix: the end; until then one byte, how often it was asked about
+  // With random ids every key is a run of its own, so counting must take no memory for each run.
+  struct Asks {
+    uint16_t tag = 0;
+    uint8_t count = 0;
+  };
+  static constexpr size_t kAskSlots = 1 << 15;
+
+  std::vector<Asks> asks_ = std::vector<Asks>(kAskSlots);
+  RowCache runs_;  // The ends, by prefix.
 };
 
 }  // namespace homeport::core

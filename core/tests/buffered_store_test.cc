@@ -302,6 +302,7 @@ TEST_P(BufferedStoreRandomTest, LooksAsAMapAndACrashLeavesAPrefix) {
     options.bytes_max = 100 * seed;
     options.rows_read_max = 10;
     options.is_read_again = [](std::string_view key) { return !key.ends_with('b'); };
+    options.is_mostly_absent = [](std::string_view key) { return key.ends_with('a'); };
     options.scanned_again_of = [](std::string_view key) { return key.substr(0, 11); };
     options.scanned_bytes_max = 1000 * seed;
     if (GetParam()) options.background = &background.emplace();

@@ -29,8 +29,9 @@ Outruns::Head& Outruns::head() {
 }
 
 bool Outruns::Has(Uin user) {
+  if (head().count == 0) return false;
   const auto [at, first] = known_.try_emplace(user, false);
-  if (first) at->second = head().count > 0 && store_.Get(OutrunKey(shard_, user)).has_value();
+  if (first) at->second = store_.Get(OutrunKey(shard_, user)).has_value();
   return at->second;
 }
 

@@ -12,7 +12,6 @@ namespace homeport::core {
 namespace {
 
 // Of each generation of a cache, about.
-constexpr size_t kOwnersCachedMax = 50'000;
 constexpr size_t kMembersCachedMax = 1'000'000;
 constexpr size_t kMovesListedMax = 4096;
 constexpr size_t kFirstRowBytes = 4 << 10;  // of an entry
@@ -114,7 +113,8 @@ void DraftedView::Applied() {
 
 // What is dropped was last touched before the aging before this one.
 void DraftedView::AgeCachesIfLarge() {
-  if (owners_.young_size() > kOwnersCachedMax && applied_ >= owners_aged_at_) {
+  if (owners_.young_size() > options_.messaging.accounts_cached_max &&
+      applied_ >= owners_aged_at_) {
     owners_.Age();
     owners_aged_at_ = closed_;
   }
