@@ -28,7 +28,8 @@ Status Expired(const std::optional<WriteStall>& stall, std::string_view outcome)
 
 }  // namespace
 
-void CommandQueue::Add(Instant now, Ticket ticket, core::Command command, Outbox* out) {
+void CommandQueue::Add(Instant now, Ticket ticket, core::Command command, Outbox* out,
+                       Instant start_by) {
   if (queued_.size() >= queued_max_) {
     out->Refuse(
         ticket,
@@ -37,7 +38,16 @@ void CommandQueue::Add(Instant now, Ticket ticket, core::Command command, Outbox
                                                       shard_, queued_.size(), kRetryAfterMs)));
     return;
   }
-  queued_.push_back({ticket, now + timeout_, std::move(command)});
+  queued_.push_back({ticket, now + timeout_, std::move(command), start_by});
+}
+
+bool CommandQueue::RefuseFirstIfLate(Instant now, Outbox* out) {
+  if (now <= queued_.front().start_by) return false;
+  out->Refuse(
+      queued_.front().ticket,
+      Status::Overloaded(kRetryAfterMs, "the request's timeout passed before it could start"));
+  queued_.pop_front();
+  return true;
 }
 
 void CommandQueue::ExecuteFirst(core::Evaluator* evaluator) {

@@ -28,9 +28,13 @@ class CommandQueue {
   CommandQueue(ShardId shard, size_t queued_max, core::Duration timeout)
       : shard_(shard), queued_max_(queued_max), timeout_(timeout) {}
 
-  void Add(Instant now, Ticket ticket, core::Command command, Outbox* out);
+  void Add(Instant now, Ticket ticket, core::Command command, Outbox* out,
+           Instant start_by = Instant::max());
   size_t queued() const { return queued_.size(); }
   bool has_queued() const { return !queued_.empty(); }
+  // Refuses the first command if its caller has given up, and returns whether it did.
+  // REQUIRES: has_queued()
+  bool RefuseFirstIfLate(Instant now, Outbox* out);
   // REQUIRES: has_queued()
   void ExecuteFirst(core::Evaluator* evaluator);
   size_t evaluated() const { return evaluated_.size(); }
@@ -48,6 +52,7 @@ class CommandQueue {
     Ticket ticket;
     Instant deadline;
     core::Command command;
+    Instant start_by;
   };
   struct Evaluated {
     Ticket ticket;

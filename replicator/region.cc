@@ -221,7 +221,7 @@ void Region::Impl::GiveToShards(Instant now, std::vector<Execute> batch, Outbox*
   if (!batch.empty()) ++stats.command_batches;
   for (Execute& one : batch) {
     ShardPrimary& shard = PrimaryOf(one.command);
-    shard.Execute(now, one.ticket, std::move(one.command), out);
+    shard.Execute(now, one.ticket, std::move(one.command), out, one.start_by);
   }
 }
 

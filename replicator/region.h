@@ -99,6 +99,7 @@ struct QueueAnswer {
 struct Execute {
   Ticket ticket;
   core::Command command;
+  Instant start_by = Instant::max();  // After this, it is refused instead of evaluated.
 };
 // The groups of this region have changed: every own stream is taken over with this grant, once what
 // is under way is committed. Callers are answered as ever, a little later.

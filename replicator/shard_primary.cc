@@ -481,14 +481,15 @@ void ShardPrimary::ReadNotSent(Instant now, const qq::ReadNotSent& event, Outbox
   for (auto& [stream, tail] : tails_) tail.ReadNotSent(now, event, out);
 }
 
-void ShardPrimary::Execute(Instant now, Ticket ticket, core::Command command, Outbox* out) {
+void ShardPrimary::Execute(Instant now, Ticket ticket, core::Command command, Outbox* out,
+                           Instant start_by) {
   if (!ready()) {
     out->Refuse(ticket,
                 Status::Unavailable(fmt::format("shard {} does not serve yet: {}; try again",
                                                 options_.shard, WhyNot())));
     return;
   }
-  commands_.Add(now, ticket, std::move(command), out);
+  commands_.Add(now, ticket, std::move(command), out, start_by);
 }
 
 void ShardPrimary::AddPending(core::PendingIntent intent) {
@@ -627,7 +628,7 @@ void ShardPrimary::DraftEntry(Instant now, core::WallMs wall, Outbox* out) {
   evaluator_->Begin(wall);
   AdoptArriving(out);
   std::map<StreamId, Seq> consumes = ConsumePending(out);
-  ExecuteQueued(out);
+  ExecuteQueued(now, out);
   // Always a share: else a busy shard would never read what the dead had, nor be rid of what an
   // away region lacks.
   const bool has_tail =
@@ -693,8 +694,9 @@ void ShardPrimary::AdoptArriving(Outbox* out) {
   for (; !unpark_.empty() && has_room(); unpark_.pop_front()) evaluator_->Unpark(unpark_.front());
 }
 
-void ShardPrimary::ExecuteQueued(Outbox* out) {
+void ShardPrimary::ExecuteQueued(Instant now, Outbox* out) {
   while (commands_.has_queued() && evaluator_->draft_bytes() < options_.entry_bytes_max) {
+    if (commands_.RefuseFirstIfLate(now, out)) continue;
     commands_.ExecuteFirst(evaluator_.get());
     ++out->stats().commands;
   }

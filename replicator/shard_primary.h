@@ -87,7 +87,8 @@ class ShardPrimary {
 
   void Answer(Instant now, uint8_t replica, quorum_queue::ReplicaAnswer answer, Outbox* out);
   void ReadNotSent(Instant now, const quorum_queue::ReadNotSent& event, Outbox* out);
-  void Execute(Instant now, Ticket ticket, core::Command command, Outbox* out);
+  void Execute(Instant now, Ticket ticket, core::Command command, Outbox* out,
+               Instant start_by = Instant::max());
   // An applied entry has this intent for this shard. Again is harmless, and before the shard is
   // ready it is found in the store.
   void AddPending(core::PendingIntent intent);
@@ -216,7 +217,7 @@ class ShardPrimary {
   }
   void DraftEntry(Instant now, core::WallMs wall, Outbox* out);
   std::map<StreamId, Seq> ConsumePending(Outbox* out);
-  void ExecuteQueued(Outbox* out);
+  void ExecuteQueued(Instant now, Outbox* out);
   bool ReconcileTails(uint64_t bytes_max, Outbox* out);  // whether there was something
   void LookAtArriving();
   void AdoptArriving(Outbox* out);

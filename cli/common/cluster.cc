@@ -88,6 +88,7 @@ Result<Connection> ConnectCluster(const Globals& globals, std::chrono::seconds t
   if (as == ConnectAs::kPerson) connection.config.secret.clear();
   router::ClientOptions options;
   options.timeout = timeout;
+  options.is_bulk = as == ConnectAs::kImporter;
   if (globals.timeout_s > 0) {
     options.timeout = std::chrono::duration_cast<core::Duration>(
         std::chrono::duration<double>(globals.timeout_s));

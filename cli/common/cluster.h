@@ -47,7 +47,8 @@ struct Connection {
   std::unique_ptr<router::Client> client;
 };
 // A person's program is a client as any other: it gives no orders, and asks no faster than one may.
-enum class ConnectAs { kOperator, kPerson };
+// An importer is an operator whose requests are the first to be shed under overload.
+enum class ConnectAs { kOperator, kPerson, kImporter };
 // With `timeout` for each call unless --timeout says another.
 Result<Connection> ConnectCluster(const Globals& globals,
                                   std::chrono::seconds timeout = std::chrono::seconds(15),

@@ -58,6 +58,7 @@ void AddQueue(CommandLine& line);
 void AddQueueVerify(CommandLine& line, flags::App* noun);
 void AddBench(CommandLine& line);
 void AddNamesBench(CommandLine& line, flags::App* noun);
+void AddCrowdBench(CommandLine& line, flags::App* noun);
 void AddIdsBench(CommandLine& line, flags::App* noun);
 void AddOutageBench(CommandLine& line, flags::App* noun);
 void AddCert(CommandLine& line);

@@ -253,7 +253,8 @@ Result<std::vector<std::string>> RegionsThatLive(router::Client& client,
 
 Result<Imported> Import(const Globals& globals, const Options& options,
                         const std::vector<std::string>& logs, uint64_t run) {
-  ASSIGN_OR_RETURN(const auto connection, ConnectCluster(globals, kCallTimeout));
+  ASSIGN_OR_RETURN(const auto connection,
+                   ConnectCluster(globals, kCallTimeout, ConnectAs::kImporter));
   router::Client& client = *connection.client;
   std::vector<std::string> homes = SplitCommas(options.homes);
   if (homes.empty()) {

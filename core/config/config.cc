@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "core/config/addresses.h"
+#include "core/config/capacity_keys.h"
 #include "core/config/membership.h"
 #include "core/config/names_config.h"
 #include "core/config/nodes_config.h"
@@ -470,6 +471,7 @@ Result<ClusterConfig> ReadCluster(const toml::table& table, const std::string& f
         fmt::format("a number of hours up to {}, 0 for no limit", kRetentionHoursMax)));
   }
   ReadMessaging(&reader, &config.messaging);
+  ReadCapacityKeys(&reader, &config);
   for (const auto& [key, rate] : RatesOf(&config)) {
     if (!reader.Has(key)) continue;
     *rate = static_cast<uint32_t>(reader.Integer(
@@ -659,7 +661,7 @@ std::string FormatClusterConfig(const ClusterConfig& config) {
   if (config.retention_hours != ClusterConfig().retention_hours) {
     text += fmt::format("retention_hours = {}\n", config.retention_hours);
   }
-  text += FormatMessaging(config.messaging);
+  text += FormatMessaging(config.messaging) + FormatCapacityKeys(config);
   const ClusterConfig usual;
   const auto usual_rates = RatesOf(&usual);
   const auto rates = RatesOf(&config);

@@ -168,6 +168,10 @@ struct ClusterConfig {
   // are set. Their streams still count, and so does their share of the account names.
   std::vector<RegionConfig> removed = {};
   std::string restored_from = {};  // The id of the cluster from whose backup this one was made.
+  bool overload_control = true;    // See docs/overload.md.
+  uint32_t api_threads = 0;        // The threads of each HTTP frontend. 0 means half of the cores.
+  // A node or daemon sizes its caches and write buffers to stay below this.
+  uint64_t memory_bytes = uint64_t{2} << 30;
 
   // Resolves a path that may be relative to the configuration file. An empty path stays empty.
   std::string PathOf(const std::string& path) const;

@@ -27,7 +27,6 @@
 namespace homeport::core {
 namespace {
 
-constexpr size_t kBlockCacheBytes = 64 << 20;
 constexpr double kBloomBitsPerKey = 10;
 // Most rows that are looked up before they are put are new: a filter spares the search for them.
 constexpr double kMemtableBloomShare = 0.05;
@@ -101,9 +100,9 @@ class WarningLog final : public rocksdb::Logger {
   const std::string dir_;
 };
 
-rocksdb::Options DatabaseOptions(const std::string& dir, uint64_t memtable_bytes) {
+rocksdb::Options DatabaseOptions(const std::string& dir, const RocksOptions& with) {
   rocksdb::BlockBasedTableOptions table;
-  table.block_cache = rocksdb::NewLRUCache(kBlockCacheBytes);
+  table.block_cache = rocksdb::NewLRUCache(with.block_cache_bytes);
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBitsPerKey));
   table.format_version = 5;
 
@@ -117,7 +116,7 @@ rocksdb::Options DatabaseOptions(const std::string& dir, uint64_t memtable_bytes
   // soon written again, and it was a third of what that costs.
   options.compression_per_level = {rocksdb::kLZ4Compression, rocksdb::kLZ4Compression,
                                    rocksdb::kLZ4Compression, rocksdb::kZSTD};
-  options.write_buffer_size = memtable_bytes;
+  options.write_buffer_size = with.memtable_bytes;
   options.memtable_prefix_bloom_size_ratio = kMemtableBloomShare;
   options.memtable_whole_key_filtering = true;
   options.allow_concurrent_memtable_write = false;  // there is one writer
@@ -306,10 +305,15 @@ class RocksStoreOnDisk final : public RocksStore {
 Result<std::unique_ptr<RocksStore>> RocksStore::Open(const std::string& dir,
                                                      uint64_t memtable_bytes,
                                                      DurableAt durable_at) {
+  return OpenWith(dir, {.memtable_bytes = memtable_bytes, .durable_at = durable_at});
+}
+
+Result<std::unique_ptr<RocksStore>> RocksStore::OpenWith(const std::string& dir,
+                                                         const RocksOptions& with) {
   rocksdb::DB* db = nullptr;
-  rocksdb::Options options = DatabaseOptions(dir, memtable_bytes);
+  rocksdb::Options options = DatabaseOptions(dir, with);
   rocksdb::Status status = rocksdb::DB::Open(options, dir, &db);
-  if (status.IsCorruption() && durable_at == DurableAt::kWrite && OnlyLastWriteIsTorn(dir)) {
+  if (status.IsCorruption() && with.durable_at == DurableAt::kWrite && OnlyLastWriteIsTorn(dir)) {
     LogWarn("store_torn_write_dropped", {{"dir", dir}, {"why", status.ToString()}});
     options.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
     status = rocksdb::DB::Open(options, dir, &db);
@@ -320,13 +324,13 @@ Result<std::unique_ptr<RocksStore>> RocksStore::Open(const std::string& dir,
         dir, status.ToString()));
   }
   return std::unique_ptr<RocksStore>(
-      std::make_unique<RocksStoreOnDisk>(dir, durable_at, std::unique_ptr<rocksdb::DB>(db)));
+      std::make_unique<RocksStoreOnDisk>(dir, with.durable_at, std::unique_ptr<rocksdb::DB>(db)));
 }
 
 Result<std::unique_ptr<const StoreView>> RocksStore::OpenReadOnly(const std::string& dir) {
   constexpr uint64_t kUnusedMemtableBytes = 1 << 20;
   constexpr int kOpenFilesMax = 64;
-  rocksdb::Options options = DatabaseOptions(dir, kUnusedMemtableBytes);
+  rocksdb::Options options = DatabaseOptions(dir, {.memtable_bytes = kUnusedMemtableBytes});
   options.create_if_missing = false;
   options.max_open_files = kOpenFilesMax;
   rocksdb::DB* db = nullptr;

@@ -19,6 +19,12 @@ enum class DurableAt : uint8_t {
   kWrite,  // a batch is on disk before Write returns: for what no stream holds
 };
 
+struct RocksOptions {
+  uint64_t memtable_bytes = 128 << 20;  // Up to three memtables exist at once.
+  uint64_t block_cache_bytes = 64 << 20;
+  DurableAt durable_at = DurableAt::kFlush;
+};
+
 class RocksStore : public Store {
  public:
   // Opens or makes the database in `dir`. `memtable_bytes`: how much may be lost at a crash and
@@ -26,6 +32,8 @@ class RocksStore : public Store {
   static Result<std::unique_ptr<RocksStore>> Open(const std::string& dir,
                                                   uint64_t memtable_bytes = 128 << 20,
                                                   DurableAt durable_at = DurableAt::kFlush);
+  static Result<std::unique_ptr<RocksStore>> OpenWith(const std::string& dir,
+                                                      const RocksOptions& with);
   // Opens an existing database, such as a checkpoint, without changing any of its files.
   static Result<std::unique_ptr<const StoreView>> OpenReadOnly(const std::string& dir);
   // As Write(layer.ToBatch()).

@@ -115,6 +115,9 @@ TEST(ConfigTest, FormattedConfigParsesBackToTheSame) {
   config->segment_bytes = 16 << 20;
   config->flush_seconds = 2;
   config->linger_ms = 0;
+  config->overload_control = false;
+  config->api_threads = 3;
+  config->memory_bytes = 1 << 30;
   config->retention_bytes = 0;
   config->retention_hours = 5;
   config->messaging.inbox_retention = std::chrono::hours(3);
@@ -139,6 +142,9 @@ TEST(ConfigTest, FormattedConfigParsesBackToTheSame) {
   EXPECT_EQ(again->segment_bytes, config->segment_bytes);
   EXPECT_EQ(again->flush_seconds, 2u);
   EXPECT_EQ(again->linger_ms, 0u);
+  EXPECT_FALSE(again->overload_control);
+  EXPECT_EQ(again->api_threads, 3u);
+  EXPECT_EQ(again->memory_bytes, 1u << 30);
   EXPECT_EQ(again->retention_bytes, 0u);
   EXPECT_EQ(again->retention_hours, 5u);
   EXPECT_EQ(again->messaging.inbox_retention, std::chrono::hours(3));

@@ -16,6 +16,7 @@
 #include "daemon/node/node_links.h"
 #include "daemon/node/registrar.h"
 #include "daemon/region/host_loop.h"
+#include "daemon/upkeep/memory_plan.h"
 #include "replicator/node/node.h"
 #include "replicator/relay_streams/deadlines.h"
 #include "router/nodes/dispatcher.h"
@@ -81,7 +82,8 @@ class NodeHost final : public HostLoop {
         headers_(config_, self_.incarnation),
         node_(NodeOptionsOf(config_, self_, options, directory_.relay.get()), &rows_,
               options.record),
-        dispatcher_({}, &config_, [this](ShardId shard) { return WhyNoPrimary(shard); }),
+        dispatcher_({.self = number_}, &config_,
+                    [this](ShardId shard) { return WhyNoPrimary(shard); }),
         responder_(number_, config_.shards, &node_, &gateway_, &output_),
         links_(headers_, number_),
         registrar_(context, config_, self_, std::move(store), [this] { wakeup_->Wake(); }),
@@ -491,7 +493,8 @@ Result<std::unique_ptr<RegionHost>> OpenNodeHost(core::Context& context, NodeHos
   directory.dir = options.directory->path();
   directory.keeper_grant.groups = options.record.grants.groups;
   directory.ids = options.ids;
-  ASSIGN_OR_RETURN(directory.store, core::RocksStore::Open(directory.dir + "/store"));
+  ASSIGN_OR_RETURN(directory.store, core::RocksStore::OpenWith(directory.dir + "/store",
+                                                               MemoryPlanOf(parts.config).store));
   ASSIGN_OR_RETURN(const auto relay_file, core::FindAnyFile(directory.dir + "/relay"));
   if (relay_file && core::Exists(directory.dir + kImportedMark)) {
     RETURN_IF_ERROR(core::RemoveFiles(directory.dir + "/relay"));

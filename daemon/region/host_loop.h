@@ -2,7 +2,7 @@
 //
 // It owns the row store, the gateway, the sockets and the background threads, and carries out the
 // effects of a protocol machine. A subclass owns that machine: a Region in daemon_host.cc, and a
-// Node in daemon/node/node_host.cc. The methods are defined in region_host.cc.
+// Node in daemon/node/node_host.cc. The methods are defined in region_host.cc and host_requests.cc.
 //
 // Not thread safe, except for what its HTTP threads call.
 #pragma once
@@ -148,6 +148,7 @@ class HostLoop : public RegionHost {
   void Turn(core::Instant now);
   void Wait();
   void ReceiveRequests(core::Instant now);
+  void StartRequests(core::Instant now);
   void TakeWork(core::Instant now);
   void StepJanitor(core::Instant now);
   void ReceiveAnswers(core::Instant now);
@@ -232,6 +233,9 @@ class HostLoop : public RegionHost {
   ErasureCompactor compactor_{&rows_, directory_.store.get(), config_.messaging.erase_within / 2};
   core::WallMs trusted_time_{
       0};  // The wall clock, less the delay that its faults impose on expiry.
+  // The last iteration's time for reading requests, and for everything else.
+  core::Duration last_reading_{0};
+  core::Duration last_work_{0};
   bool store_refuses_ = false;
   core::Status drained_;                               // The result of the last DrainRows.
   std::vector<GatewayOutput::Digest> digests_wanted_;  // These have not been begun.

@@ -7,6 +7,7 @@
 
 #include "daemon/coordination/region_coordination.h"
 #include "daemon/region/region_host.h"
+#include "daemon/upkeep/memory_plan.h"
 #include "quorum_queue/server/identity.h"
 #include "replicator/node/region_record.h"
 #include "replicator/relay_streams/relay_record.h"
@@ -154,7 +155,8 @@ Result<RegionDirectory> OpenRegionDirectory(core::Context& context,
   ASSIGN_OR_RETURN(opened.ids, JoinCoordination(context, config, region, opened.grant_store.get()));
   RETURN_IF_ERROR(core::MakeDirectories(opened.dir + "/store"));
   RETURN_IF_ERROR(core::MakeDirectories(opened.dir + "/relay"));
-  ASSIGN_OR_RETURN(opened.store, core::RocksStore::Open(opened.dir + "/store"));
+  ASSIGN_OR_RETURN(opened.store,
+                   core::RocksStore::OpenWith(opened.dir + "/store", MemoryPlanOf(config).store));
   ASSIGN_OR_RETURN(opened.relay, replicator::RelayLog::Open(opened.dir + "/relay", std::move(wake),
                                                             config.segment_bytes, 0,
                                                             config.messaging.SegmentAgeMax()));

@@ -20,6 +20,7 @@
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
 #include "daemon/region/host_loop.h"
+#include "daemon/upkeep/memory_plan.h"
 #include "router/directory/region_states.h"
 #include "router/front/client_listener.h"
 #include "router/gateway/dead_regions.h"
@@ -38,12 +39,6 @@ using core::SteadyNow;
 
 namespace {
 
-// What one turn takes from one socket before the others, and the disks, have their turn.
-constexpr int kRequestsPerTurn = 1000;
-constexpr uint64_t kReplyBytesPerTurn = 8 << 20;
-// A new token costs a signature check, so with tokens a turn's requests are also limited in time.
-constexpr Duration kVerifyingPerTurn = std::chrono::milliseconds(5);
-constexpr int kRequestsPerLookAtClock = 8;
 // Replies that wait for a client to read them. What is over that is dropped, and answered when it
 // is asked for again.
 constexpr uint64_t kClientQueueBytesMax = 4 << 20;  // pages of a sync have up to 1 MiB
@@ -60,6 +55,7 @@ GatewayOptions GatewayOptionsOf(const core::ClusterConfig& config, const std::st
   options.config = config;
   options.region = region;
   options.tokens = core::ProcessSecurity().tokens;
+  options.queues_requests = config.overload_control;
   options.pid = static_cast<uint32_t>(::getpid());
   return options;
 }
@@ -69,6 +65,13 @@ bool IsReadAgain(std::string_view key) {
   const core::Table table = core::TableOf(key);
   if (table == core::Table::kInbox) return core::IsInboxEndKey(key);
   return table != core::Table::kRemembered && !core::IsIntentKey(key);
+}
+
+// Each message looks for a block of its sender, and an account that has never changed has no
+// counters. The evaluator caches those itself.
+bool IsMostlyAbsent(std::string_view key) {
+  return core::TableOf(key) == core::Table::kContact ||
+         core::TableOf(key) == core::Table::kCounters;
 }
 
 // Each message's id is looked for at both homes, and a client counts its ids up from somewhere.
@@ -85,13 +88,17 @@ std::string_view InboxOf(std::string_view key) {
   return is_in_one ? key.substr(0, kOwnerBytes) : std::string_view();
 }
 
-core::BufferedStoreOptions BufferOptionsOf(core::RocksStore* store, core::BackgroundJob* writer) {
-  return {.is_read_again = IsReadAgain,
+core::BufferedStoreOptions BufferOptionsOf(const MemoryPlan& memory, core::RocksStore* store,
+                                           core::BackgroundJob* writer) {
+  return {.rows_read_max = memory.cached_rows,
+          .rows_read_bytes_max = memory.cached_row_bytes,
+          .is_read_again = IsReadAgain,
           .is_put_once = core::IsIntentKey,
           .run_of = RunOf,
           .scanned_again_of = InboxOf,
           .background = writer,
-          .write_layer = std::bind_front(&core::RocksStore::WriteLayer, store)};
+          .write_layer = std::bind_front(&core::RocksStore::WriteLayer, store),
+          .is_mostly_absent = IsMostlyAbsent};
 }
 
 // Whether some shard's writer has so much under way that mending had better wait.
@@ -99,12 +106,6 @@ bool AppendsAreBusy(const replicator::RegionStatus& status) {
   return std::any_of(status.shards.begin(), status.shards.end(), [](const auto& shard) {
     return shard.writer.window_bytes > kBusyWindowBytes;
   });
-}
-
-// A backup holds every message, so its operator also needs the right to read bodies.
-bool MayTakeBackups(const core::CallerPtr& caller) {
-  return caller != nullptr && caller->identity && caller->identity->may_read_bodies &&
-         caller->identity->IsAtLeast(core::Role::kAdmin);
 }
 
 }  // namespace
@@ -124,6 +125,7 @@ replicator::RegionOptions RegionOptionsOf(const core::ClusterConfig& config, Inc
   options.flush_every = std::chrono::seconds(config.flush_seconds);
   options.linger_max = std::chrono::milliseconds(config.linger_ms);
   options.messaging = config.messaging;
+  options.messaging.accounts_cached_max = MemoryPlanOf(config).accounts_per_shard;
   options.writer.announce_after = kAnnounceAfter;
   options.retention_bytes = config.retention_bytes;
   options.retention_time = std::chrono::hours(config.retention_hours);
@@ -136,7 +138,8 @@ HostLoop::HostLoop(core::Context& context, HostParts parts)
       metrics_(registry_, config_, self_),
       wakeup_(std::move(parts.wakeup)),
       directory_(std::move(parts.directory)),
-      rows_(directory_.store.get(), BufferOptionsOf(directory_.store.get(), &row_writer_)),
+      rows_(directory_.store.get(),
+            BufferOptionsOf(MemoryPlanOf(config_), directory_.store.get(), &row_writer_)),
       flusher_(directory_.store.get(),
                [this](double seconds, bool ok) {
                  metrics_.ObserveFlush(seconds, ok);
@@ -215,6 +218,7 @@ Status HostLoop::Run(const std::atomic<bool>& stop) {
     const Instant end = SteadyNow();
     metrics_.ObserveTurn(end - now);
     busy_ += end - now;
+    last_work_ = end - now - last_reading_;
     pulse_.Turned(end);
     if (end >= next_publish_) Publish(end);
     if (why_stop_.ok()) Wait();
@@ -242,6 +246,7 @@ void HostLoop::Turn(Instant now) {
   if (const auto ids = ids_.Turn(now)) Step(now, replicator::UseIds{*ids});
   ReceiveAnswers(now);
   ReceiveRequests(now);
+  StartRequests(now);
   if (const auto due = NextDeadline(); due && *due <= now) {
     Step(now, replicator::RegionTick{});
   }
@@ -272,32 +277,6 @@ void HostLoop::Wait() {
   if (const auto wait = fence_->Wait()) until = std::min(until, now + *wait);
   const auto wait = std::chrono::ceil<std::chrono::microseconds>(until - now).count();
   poller_.Wait(std::max<int64_t>(0, wait));
-}
-
-void HostLoop::ReceiveRequests(Instant now) {
-  core::PeerId id;
-  core::Frames frames;
-  const uint64_t reply_bytes_max = gateway_.stats().reply_bytes + kReplyBytesPerTurn;
-  const Instant until =
-      security_.tokens != nullptr ? SteadyNow() + kVerifyingPerTurn : Instant::max();
-  for (int i = 1; i <= kRequestsPerTurn && gateway_.stats().reply_bytes < reply_bytes_max; ++i) {
-    if (until != Instant::max() && i % kRequestsPerLookAtClock == 0 && SteadyNow() > until) break;
-    if (!clients_->Receive(&id, &frames)) break;
-    VouchIfProven(security_, front_key_, id, frames, clients_.get());
-    const std::optional<ClientPeer> peer = ClientPeerOf(id);
-    if (frames.size() == 2 && frames[0].view() == kSnapshotFrame) {
-      const bool may_ask = MayTakeBackups(clients_->caller()) ||
-                           (AdmitsNode("", "copy the row store") && peer &&
-                            IsSealed(front_key_, SealedRole::kOperator, *peer));
-      const std::string_view request = frames[1].view();
-      if (may_ask && MayLend(request) && (!CreatesSnapshot(request) || DrainRows())) {
-        lender_.Ask(id, request);
-      }
-      continue;
-    }
-    Receive(now, id, &frames);
-    TakeWork(now);
-  }
 }
 
 bool HostLoop::AdmitsNode(const std::string& region, const char* what) const {

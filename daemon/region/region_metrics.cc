@@ -246,6 +246,28 @@ void RegionMetrics::UpdateNodes(const RegionFigures& figures) {
   }
 }
 
+void RegionMetrics::UpdateOverload(const GatewayStats& gateway) {
+  Set("shedding", "1 while overload control sheds requests.", gateway.level ? 1 : 0);
+  Set("admission_level",
+      "The number of request classes that are admitted, out of 5. A fraction is the share of users "
+      "admitted in the next class.",
+      gateway.level.value_or(AdmissionLevel()).level / double{kRanksPerClass});
+  Set("requests_queued", "Requests waiting to be started.", static_cast<double>(gateway.queued));
+  RaiseTo("started_requests_total", "Requests that were started after being queued.",
+          gateway.started);
+  RaiseTo("queue_wait_seconds_total",
+          "Time that the started requests spent queued, in whole seconds.",
+          static_cast<uint64_t>(Seconds(gateway.waited)));
+  RaiseTo("expired_requests_total",
+          "Queued requests that were refused because their timeout had passed.", gateway.expired);
+  for (size_t i = 1; i < gateway.shed_by_class.size(); ++i) {
+    RaiseTo("shed_requests_total",
+            "Requests that overload control refused, without those that callers refused early.",
+            gateway.shed_by_class[i], "class",
+            std::string(NameOfClass(static_cast<RequestClass>(i))));
+  }
+}
+
 void RegionMetrics::UpdateTotals(const RegionFigures& figures) {
   const replicator::RegionStats& region = *figures.region;
   RaiseTo("commands_total", "Commands executed.", region.commands);
@@ -277,6 +299,7 @@ void RegionMetrics::UpdateTotals(const RegionFigures& figures) {
   RaiseTo("repeated_requests_total",
           "Repeated requests dropped because the original was still in flight.", gateway.repeated);
   RaiseTo("limited_requests_total", "Requests refused by the rate limit.", gateway.limited);
+  UpdateOverload(gateway);
   RaiseTo("moved_total", "Requests sent to another region.", gateway.moved);
   RaiseTo("users_followed_total", "Users moved to the region from which they write.",
           gateway.followed);

@@ -77,6 +77,7 @@ class RegionMetrics {
   void UpdateShards(const RegionFigures& figures);
   void UpdateStreams(const RegionFigures& figures);
   void UpdateNodes(const RegionFigures& figures);
+  void UpdateOverload(const GatewayStats& gateway);
   void UpdateTotals(const RegionFigures& figures);
 
   const std::shared_ptr<prometheus::Registry> registry_;

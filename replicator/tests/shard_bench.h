@@ -60,9 +60,9 @@ class ShardBench {
     return grant;
   }
 
-  Ticket Execute(core::Command command) {
+  Ticket Execute(core::Command command, Instant start_by = Instant::max()) {
     const Ticket ticket(++tickets_);
-    Run([&](Outbox* out) { shard->Execute(now, ticket, std::move(command), out); });
+    Run([&](Outbox* out) { shard->Execute(now, ticket, std::move(command), out, start_by); });
     return ticket;
   }
   void SetAway(const std::vector<AwayIntents>& away) {

@@ -313,6 +313,7 @@ std::vector<std::string_view> Split(std::string_view text, char at) {
 // Whether `path` is one of `pattern`; what stands for its {names}.
 bool Matches(std::string_view pattern, std::string_view path,
              std::vector<std::pair<std::string, std::string_view>>* values) {
+  if (!path.starts_with(pattern.substr(0, pattern.find('{')))) return false;
   const auto wanted = Split(pattern, '/');
   const auto parts = Split(path, '/');
   if (wanted.size() != parts.size()) return false;

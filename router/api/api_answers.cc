@@ -10,6 +10,7 @@
 #include "router/api/chat_json.h"
 #include "router/api/view_json.h"
 #include "router/api/view_names.h"
+#include "router/overload/priority.h"
 
 namespace homeport::router {
 
@@ -225,6 +226,7 @@ Json ProblemJson(const ClusterConfig& config, const Status& status, int http_sta
       break;
     case Code::kOverloaded:
       json["retry_after_ms"] = status.detail();
+      if (const auto shed = ShedClassOf(status)) json["shed_class"] = NameOfClass(*shed);
       break;
     case Code::kTaken:
       json["owner"] = std::to_string(status.detail());

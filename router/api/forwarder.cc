@@ -68,6 +68,7 @@ uint64_t Forwarder::Ask(Instant now, const RequestBody& body, WhenMoved when_mov
     request.token = bearer.token;
     request.address = bearer.address;
     request.waits_until = now + WaitOf(body);
+    request.deadline = bearer.deadline;
     request.hops_left = options_.hops_max;
   }
   Send(now, number, body, bearer, out);
@@ -154,7 +155,7 @@ void Forwarder::Send(Instant now, uint64_t number, const RequestBody& body, cons
 void Forwarder::SendOn(Instant now, uint64_t number, ForwarderOutput* out) {
   Request& request = requests_.at(number);
   ShortenWait(request.waits_until - now, &request.body);
-  Send(now, number, request.body, {request.token, request.address}, out);
+  Send(now, number, request.body, {request.token, request.address, request.deadline}, out);
 }
 
 void Forwarder::Take(Instant now, Incarnation region, UpstreamOutput from, ForwarderOutput* out) {

@@ -82,6 +82,7 @@ class Forwarder {
     std::string token;  // Likewise.
     std::string address;
     core::Instant waits_until;
+    core::Instant deadline;
     uint32_t hops_left = 0;
     core::MastershipEpoch known;  // the highest that was told
     core::Incarnation at;

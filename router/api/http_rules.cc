@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <charconv>
 #include <ctime>
 
 #include "core/input.h"
@@ -90,6 +91,19 @@ std::string HttpDate(core::WallMs time) {
   return fmt::format("{}, {:02} {} {} {:02}:{:02}:{:02} GMT", kDays.at(utc.tm_wday), utc.tm_mday,
                      kMonths.at(utc.tm_mon), utc.tm_year + 1900, utc.tm_hour, utc.tm_min,
                      utc.tm_sec);
+}
+
+core::Result<core::Instant> DeadlineAfter(core::Instant now, std::string_view text,
+                                          std::string_view name) {
+  constexpr uint32_t kTimeoutMsMax = 3'600'000;
+  if (text.empty()) return core::Instant::max();
+  uint32_t ms = 0;
+  const char* const end = text.data() + text.size();
+  if (std::from_chars(text.data(), end, ms).ptr != end || ms == 0 || ms > kTimeoutMsMax) {
+    return core::Status::BadRequest(
+        fmt::format("{} must be a whole number of milliseconds from 1 to {}", name, kTimeoutMsMax));
+  }
+  return now + std::chrono::milliseconds(ms);
 }
 
 std::string_view BearerTokenOf(std::string_view authorization) {

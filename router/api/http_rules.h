@@ -30,6 +30,11 @@ std::string_view OriginFormOf(std::string_view target);
 // Returns the value of a Date field, such as "Sun, 06 Nov 1994 08:49:37 GMT".
 std::string HttpDate(core::WallMs time);
 
+// Returns the deadline for a timeout in milliseconds, or Instant::max() if `text` is empty. `name`
+// names the field in the error.
+core::Result<core::Instant> DeadlineAfter(core::Instant now, std::string_view text,
+                                          std::string_view name);
+
 // Returns the token in an Authorization header, or an empty string if it has no bearer token.
 std::string_view BearerTokenOf(std::string_view authorization);
 

@@ -7,6 +7,7 @@
 
 #include "core/security/audit_record.h"
 #include "router/api/api.h"
+#include "router/api/http_rules.h"
 
 namespace homeport::router {
 
@@ -32,6 +33,14 @@ core::Result<Object> TakeId(Object* request) {
     return id;
   }
   return Status::BadRequest("id must be an integer or a string of up to 64 bytes");
+}
+
+core::Result<Instant> TakeDeadline(Instant now, Object* request) {
+  const auto at = request->find("timeout_ms");
+  if (at == request->end()) return Instant::max();
+  const std::string text = at->dump();
+  request->erase(at);
+  return DeadlineAfter(now, text, "timeout_ms");
 }
 
 // Escaped, a page may have six times its bytes. One answer alone must not make a slow reader: it
@@ -78,13 +87,14 @@ void StreamSession::OnText(Instant now, std::string_view text, StreamOutput* out
   auto object = ParseApiObject(text);
   const core::Result<Object> taken = object.ok() ? TakeId(&*object) : object.status();
   Object id = taken.ok() ? *taken : Object();
+  const core::Result<Instant> deadline = taken.ok() ? TakeDeadline(now, &*object) : taken.status();
   const bool is_auth = taken.ok() && object->size() == 1 && object->contains("auth");
   if (needs_token() && !is_auth) return EndAuthentication(id, core::TokenMissing(), out);
   if (const Status refused = bucket_.Take(now); !refused.ok()) {
     ++limited_;
     return SendError(id, refused, out);
   }
-  if (!taken.ok()) return SendError(id, taken.status(), out);
+  if (!deadline.ok()) return SendError(id, deadline.status(), out);
   if (object->size() != 1) {
     return SendError(id,
                      Status::BadRequest("a message must hold exactly one request: an id, and the "
@@ -113,7 +123,7 @@ void StreamSession::OnText(Instant now, std::string_view text, StreamOutput* out
   const uint64_t token = next_token_++;
   pending_.emplace(token, std::move(pending));
   if (creation) return out->creations.push_back({token, std::move(**creation)});
-  out->asks.push_back({token, std::move(*request)});
+  out->asks.push_back({token, std::move(*request), *deadline});
 }
 
 void StreamSession::Subscribe(Instant, const Object& id, Object args, StreamOutput* out) {

@@ -44,6 +44,7 @@ struct StreamOutput {
   struct Ask {
     uint64_t token = 0;  // given back with the answer
     RequestBody request;
+    core::Instant deadline = core::Instant::max();
   };
   struct Close {
     uint16_t code = 0;  // of RFC 6455

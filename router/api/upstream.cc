@@ -7,6 +7,7 @@
 
 #include "core/check.h"
 #include "router/api/api.h"
+#include "router/overload/load_fields.h"
 
 namespace homeport::router {
 
@@ -17,6 +18,17 @@ using core::Status;
 uint64_t Upstream::Ask(Instant now, const RequestBody& request, UpstreamOutput* out,
                        core::MastershipEpoch known, const Bearer& bearer) {
   const uint64_t number = next_number_++;
+  now_ = now;
+  const Priority priority = PriorityOf(request, bearer.token);
+  if (early_refusal_.Refuses(now, priority)) {
+    out->answered.push_back({number, ShedError(priority.request_class)});
+    return number;
+  }
+  if (now > bearer.deadline) {
+    out->answered.push_back(
+        {number, Status::Overloaded(0, "the request's timeout passed before it could start")});
+    return number;
+  }
   const Duration wait = WaitOf(request);
   const bool held = wait > options_.resend_after;
   const size_t others = held ? held_ : asked_.size() - held_;
@@ -34,14 +46,14 @@ uint64_t Upstream::Ask(Instant now, const RequestBody& request, UpstreamOutput* 
                                       kRequestBytesMax, bytes.size()))});
     return number;
   }
-  out->sends.push_back(bytes);
   Asked& asked = asked_[number];
+  asked.deadline = std::min(now + options_.give_up_after, bearer.deadline) + wait;
+  SetDeadline(now, asked.deadline, &bytes);
+  out->sends.push_back(bytes);
   asked.bytes = std::move(bytes);
-  asked.deadline = now + wait + options_.give_up_after;
+  asked.priority = priority;
   asked.held = held;
   if (held) ++held_;
-  asked.next = asked.deadline;
-  timers_.emplace(asked.next, number);
   SetTimer(number, &asked, now + (held ? options_.resend_held_after : options_.resend_after));
   return number;
 }
@@ -50,6 +62,13 @@ void Upstream::SetTimer(uint64_t number, Asked* asked, Instant at) {
   timers_.erase({asked->next, number});
   asked->next = std::min(at, asked->deadline);
   timers_.emplace(asked->next, number);
+}
+
+void Upstream::Resend(Instant now, Asked* asked, UpstreamOutput* out) {
+  if (now > asked->deadline) return;
+  asked->was_resent = true;
+  SetDeadline(now, asked->deadline, &asked->bytes);
+  out->sends.push_back(asked->bytes);
 }
 
 void Upstream::Forget(AskedMap::iterator at) {
@@ -73,6 +92,11 @@ void Upstream::Receive(std::string_view bytes, UpstreamOutput* out) {
   }
   const auto at = asked_.find(response->number);
   if (at == asked_.end()) return;  // late, or cancelled
+  const Asked& asked = at->second;
+  early_refusal_.Learn(now_, asked.priority, bytes, std::get_if<Status>(&response->body));
+  if (asked.was_resent && asked.priority.is_command && IsOverloadedResponse(bytes)) {
+    response->body = OverloadedAfterResend();
+  }
   Forget(at);
   out->answered.push_back({response->number, std::move(response->body)});
 }
@@ -85,12 +109,13 @@ void Upstream::Reconnected(Instant now, UpstreamOutput* out, bool is_rerouted) {
   std::sort(held.begin(), held.end());
   for (const uint64_t number : held) {
     Asked& asked = asked_.at(number);
-    out->sends.push_back(asked.bytes);
+    Resend(now, &asked, out);
     if (asked.held) SetTimer(number, &asked, now + options_.resend_held_after);
   }
 }
 
 void Upstream::Tick(Instant now, UpstreamOutput* out) {
+  now_ = now;
   while (!timers_.empty() && timers_.begin()->first <= now) {
     const uint64_t number = timers_.begin()->second;
     const auto at = asked_.find(number);
@@ -103,7 +128,7 @@ void Upstream::Tick(Instant now, UpstreamOutput* out) {
                "the region does not respond; whether the request was carried out is unknown")});
       continue;
     }
-    out->sends.push_back(at->second.bytes);
+    Resend(now, &at->second, out);
     SetTimer(number, &at->second,
              now + (at->second.held ? options_.resend_held_after : options_.resend_after));
   }

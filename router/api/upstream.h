@@ -1,7 +1,7 @@
 // Upstream: what a front has asked the gateway of one region and waits for.
 //
 //   Ask --> sent --(answer)--------------------> answered
-//             ^ |--(no answer for a while)-----> sent again, unchanged: the gateway drops a repeat
+//             ^ |--(no answer for a while)-----> sent again: the gateway drops a repeat
 //             +-+
 //      sent --(deadline)--> answered with kUnavailable: the outcome is unknown
 //      sent --(Cancel)----> forgotten, here and there
@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "core/time.h"
+#include "router/overload/early_refusal.h"
 #include "router/wire/bearer.h"
 #include "router/wire/wire.h"
 
@@ -56,7 +57,7 @@ class Upstream {
   void Cancel(uint64_t number, UpstreamOutput* out);
   void Receive(std::string_view bytes, UpstreamOutput* out);
   // The connection to the gateway is a new one: what the gateway held, it may have forgotten by its
-  // restart, and is asked again, unchanged.
+  // restart, and is asked again.
   // With `is_rerouted` the gateway may be another node, so every request is sent again, in order.
   void Reconnected(core::Instant now, UpstreamOutput* out, bool is_rerouted = false);
   void Tick(core::Instant now, UpstreamOutput* out);
@@ -71,15 +72,20 @@ class Upstream {
     core::Instant deadline;
     core::Instant next;
     bool held = false;
+    bool was_resent = false;
+    Priority priority;
   };
   using AskedMap = std::unordered_map<uint64_t, Asked>;  // never iterated
 
   void SetTimer(uint64_t number, Asked* asked, core::Instant at);
+  static void Resend(core::Instant now, Asked* asked, UpstreamOutput* out);
   void Forget(AskedMap::iterator at);
 
   const UpstreamOptions options_;
   AskedMap asked_;
   std::set<std::pair<core::Instant, uint64_t>> timers_;  // (next, number)
+  EarlyRefusal early_refusal_;
+  core::Instant now_;  // The time of the last Ask or Tick.
   size_t held_ = 0;
   uint64_t next_number_ = 1;
   uint64_t malformed_ = 0;

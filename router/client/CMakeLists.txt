@@ -1,1 +1,1 @@
-homeport_folder(USES core/net router/wire)
+homeport_folder(USES core/net router/overload)

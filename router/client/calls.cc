@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/check.h"
+#include "router/overload/load_fields.h"
 
 namespace homeport::router {
 
@@ -177,10 +178,18 @@ MastershipEpoch Calls::EpochOf(Uin uin) const {
 
 CallId Calls::Start(Instant now, Route route, RequestBody body, Instant deadline,
                     CallsOutput* out) {
+  const Incarnation target = FirstTarget(route);
+  const Priority priority = PriorityOf(body, *token_, options_.is_bulk);
+  const bool is_shed = loads_[target].refusal.Refuses(now, priority).has_value();
+  if (is_shed && deadline <= now + kRetryShedAfter) {
+    out->finished.push_back({CallId(next_call_++), ShedError(priority.request_class)});
+    return out->finished.back().call;
+  }
   const uint64_t number = next_number_++;
   Call& call = calls_[number];
   call.id = CallId(next_call_++);
-  call.target = FirstTarget(route);
+  call.target = target;
+  call.priority = priority;
   call.route = std::move(route);
   call.body = std::move(body);
   call.token = token_;
@@ -188,7 +197,10 @@ CallId Calls::Start(Instant now, Route route, RequestBody body, Instant deadline
   call.deadline = deadline;
   call.next = now;
   const CallId id = call.id;
-  timers_.emplace(call.next, number);
+  if (is_shed) {
+    WasShed(now, calls_.find(number), out);
+    return id;
+  }
   Send(now, number, &call, out);
   if (const size_t bytes = out->sends.back().bytes.size(); bytes > kRequestBytesMax) {
     out->sends.pop_back();
@@ -217,6 +229,7 @@ void Calls::Send(Instant now, uint64_t number, Call* call, CallsOutput* out) {
   if (call->route.kind != Route::Kind::kFixed && IsBlocked(call->target)) {
     call->target = NextRegion(call->target);
   }
+  call->may_have_run |= call->sent && call->priority.is_command;
   call->sent = true;
   const bool held = IsHeld(*call, now);
   const Duration first =
@@ -230,6 +243,28 @@ void Calls::Send(Instant now, uint64_t number, Call* call, CallsOutput* out) {
   out->sends.push_back(
       {call->target, number,
        EncodeRequest(number, call->body, epoch, regions_.front().incarnation, *call->token)});
+  SetDeadline(now, call->deadline, &out->sends.back().bytes);
+  if (options_.is_bulk) MarkAsBulk(&out->sends.back().bytes);
+}
+
+void Calls::Retry(Instant now, CallMap::iterator at, CallsOutput* out) {
+  Load& load = loads_[at->second.target];
+  const Priority& priority = at->second.priority;
+  const bool may_be_shed =
+      priority.request_class != RequestClass::kOperator && load.refusal.IsShedding(now);
+  if (may_be_shed && (load.refusal.Refuses(now, priority) || !load.retries.Take(now))) {
+    return WasShed(now, at, out);
+  }
+  SendAnew(now, at, out);
+}
+
+void Calls::WasShed(Instant now, CallMap::iterator at, CallsOutput* out) {
+  Call& call = at->second;
+  call.sent = false;
+  call.last_error = ShedError(call.priority.request_class);
+  if (call.deadline <= now + kRetryShedAfter) return GiveUp(at, out);
+  const auto jitter = static_cast<int64_t>(Mix(options_.seed ^ ++stats_.retries) % 128);
+  SetTimer(at->first, &call, now + kRetryShedAfter + Duration(kRetryShedAfter) / 256 * jitter);
 }
 
 // Under a new number, so that late answers to the old one are no longer heard.
@@ -337,7 +372,11 @@ void Calls::Receive(Instant now, Incarnation region, std::string_view bytes, Cal
   }
   Call& call = at->second;
   const auto* error = std::get_if<Status>(&response->body);
+  Load& load = loads_[region];
+  load.refusal.Learn(now, call.priority, bytes, error);
+  call.sent = false;
   if (error == nullptr) {
+    load.retries.Succeeded(call.last_error.has_value());
     if (call.route.kind == Route::Kind::kHome) {
       // Who serves what the remembered home refused is the later one. Else the answer may be late.
       const Uin subject = call.route.subject;
@@ -350,6 +389,8 @@ void Calls::Receive(Instant now, Incarnation region, std::string_view bytes, Cal
   if (error->code() == Code::kMoved) return FollowMoved(now, at, *error, out);
   if (!IsNotNow(error->code())) return Finish(at, *error, out);
   Refused(&call);
+  if (ShedClassOf(*error)) return WasShed(now, at, out);
+  call.may_have_run |= call.priority.is_command && error->code() != Code::kOverloaded;
   call.last_error = *error;
   const uint64_t asked_ms = error->code() == Code::kOverloaded ? error->detail() : 0;
   RetryLater(now, at->first, &call, std::chrono::milliseconds(std::min<uint64_t>(asked_ms, 60000)));
@@ -395,6 +436,10 @@ void Calls::SendRefused(Instant now, uint64_t number) {
 
 void Calls::GiveUp(CallMap::iterator at, CallsOutput* out) {
   const Call& call = at->second;
+  if (call.last_error && call.last_error->code() == Code::kOverloaded &&
+      (call.may_have_run || (call.sent && call.priority.is_command))) {
+    return Finish(at, OverloadedAfterResend(), out);
+  }
   if (call.last_error) return Finish(at, *call.last_error, out);
   const GatewayAddress* region = Find(call.target);
   Status status = Status::Unavailable(fmt::format(
@@ -420,7 +465,7 @@ void Calls::Tick(Instant now, CallsOutput* out) {
     if (call.deadline <= now) {
       GiveUp(at, out);
     } else if (!call.sent) {
-      SendAnew(now, at, out);
+      Retry(now, at, out);
     } else if (call.asked_for != Incarnation()) {
       Refused(&call);
       SendAnew(now, at, out);

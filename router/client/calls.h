@@ -11,7 +11,7 @@
 //
 // Invariants:
 //  (1) a call finishes once
-//  (2) a request goes out again unchanged, so a command keeps its client message id
+//  (2) a request goes out again with the same body, so a command keeps its client message id
 //  (3) a request for a home in a blocked or dead region goes to another one instead, which sends it
 //      on once the block is lifted, or to the heir. While a region is silent the others are asked
 //      whether it is dead
@@ -27,8 +27,10 @@
 // Pure: no sockets or clock; pseudo-random only from the seed given. Not thread safe.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -40,6 +42,8 @@
 
 #include "core/status.h"
 #include "core/time.h"
+#include "router/overload/early_refusal.h"
+#include "router/overload/retry_budget.h"
 #include "router/wire/wire.h"
 
 namespace homeport::router {
@@ -61,6 +65,7 @@ struct CallsOptions {
   size_t homes_max = 65536;       // remembered; the oldest is forgotten
   bool homes_from_ids = true;     // else a user not met before is asked for at the preferred region
   uint64_t seed = 1;
+  bool is_bulk = false;  // As in ClientOptions.
 };
 
 // Where a request goes.
@@ -168,6 +173,8 @@ class Calls {
     core::Duration resend_after{0};
     core::Duration retry_after{0};
     std::optional<core::Status> last_error;
+    Priority priority;
+    bool may_have_run = false;  // The outcome of some attempt is unknown.
   };
   using CallMap =
       std::unordered_map<uint64_t, Call>;  // by number of the last sending; never iterated
@@ -189,6 +196,10 @@ class Calls {
   void SetTimer(uint64_t number, Call* call, core::Instant at);
   void Send(core::Instant now, uint64_t number, Call* call, CallsOutput* out);
   void SendAnew(core::Instant now, CallMap::iterator at, CallsOutput* out);
+  // Sends a call whose pause is over, unless the admission level or the retry budget forbids it.
+  void Retry(core::Instant now, CallMap::iterator at, CallsOutput* out);
+  // Retries later, or fails at once if the deadline is sooner than that.
+  void WasShed(core::Instant now, CallMap::iterator at, CallsOutput* out);
   // The target could not, for now: who is to be asked next.
   void Refused(Call* call) const;
   void RetryLater(core::Instant now, uint64_t number, Call* call, core::Duration at_least);
@@ -207,7 +218,7 @@ class Calls {
     core::Incarnation incarnation;
     core::MastershipEpoch epoch;
   };
-  std::unordered_map<core::Uin, Home> homes_;
+  boost::unordered_flat_map<core::Uin, Home, std::hash<core::Uin>> homes_;
   std::deque<core::Uin> homes_by_age_;
   uint64_t next_number_ = 1;
   uint64_t next_call_ = 1;
@@ -215,6 +226,11 @@ class Calls {
   std::set<core::Incarnation> lost_;  // regions without a connection
   core::Instant ask_others_at_;
   core::Duration ask_others_pause_{0};
+  struct Load {
+    EarlyRefusal refusal;
+    RetryBudget retries;
+  };
+  std::map<core::Incarnation, Load> loads_;
   CallsStats stats_;
   std::shared_ptr<const std::string> token_ = std::make_shared<const std::string>();
 };

@@ -301,7 +301,10 @@ ClientImpl::ClientImpl(ClientOptions options, Connected connected)
       regions_(std::move(connected.regions)),
       shards_(connected.hello.shards),
       links_(std::move(connected.links)),
-      calls_({.homes_from_ids = options_.homes_from_ids, .seed = connected.random}, regions_),
+      calls_({.homes_from_ids = options_.homes_from_ids,
+              .seed = connected.random,
+              .is_bulk = options_.is_bulk},
+             regions_),
       next_client_message_(connected.random) {
   calls_.Learn(Now(), connected.blocked);
   regions_.reserve(regions_.size() + kRegionsMetMax);

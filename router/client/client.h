@@ -62,6 +62,8 @@ struct ClientOptions {
   // not set, the process's TLS is used, if there is any (core/tls/security.h).
   core::TlsFiles tls = {};
   std::string token = {};  // A JWT, for a cluster with [auth].
+  // Gives all requests the lowest priority under overload. Set it for imports and other batch work.
+  bool is_bulk = false;
 };
 
 class Client {

@@ -26,6 +26,7 @@ uint64_t InodeOf(int descriptor) {
 
 bool ConnectionPlace::IsLeft(const FrontHub& hub, uint64_t address) {
   const auto open = static_cast<size_t>(hub.meters.connections.Value());
+  const std::lock_guard lock(hub.limits->mutex);
   const auto own = hub.connections_of.find(address);
   const size_t own_max = kConnectionsPerRate * hub.options.config.api_rate;
   return open < hub.options.connections_max &&
@@ -49,7 +50,10 @@ bool ConnectionPlace::MakeRoomForStranger(FrontHub* hub) {
 ConnectionPlace::ConnectionPlace(FrontHub* hub, uint64_t address, int socket)
     : hub_(hub), address_(address), accepted_at_(core::SteadyNow()) {
   hub_->meters.connections.Increment();
-  ++hub_->connections_of[address_];
+  {
+    const std::lock_guard lock(hub_->limits->mutex);
+    ++hub_->connections_of[address_];
+  }
   if (!hub_->security.is_on()) return;
   core::SocketAddress peer;
   if (::getpeername(socket, peer.raw(), &peer.size) == 0) {
@@ -63,6 +67,7 @@ ConnectionPlace::ConnectionPlace(FrontHub* hub, uint64_t address, int socket)
 ConnectionPlace::~ConnectionPlace() {
   Vouch();
   hub_->meters.connections.Decrement();
+  const std::lock_guard lock(hub_->limits->mutex);
   if (--hub_->connections_of[address_] == 0) hub_->connections_of.erase(address_);
 }
 

@@ -24,8 +24,6 @@ namespace {
 
 constexpr auto kMakeMax = std::chrono::seconds(10);  // an account
 constexpr size_t kMakingMax = 1000;
-// One address may ask as fast as so many connections: there may be many people behind it.
-constexpr uint32_t kConnectionsOfAddress = 10;
 
 prometheus::Gauge& Gauge(const HttpFrontOptions& options, const std::string& name,
                          const std::string& help) {
@@ -134,10 +132,11 @@ class FrontHub::Line {
   std::list<Descriptor> fds_;
 };
 
-FrontHub::FrontHub(core::Context& context, HttpFrontOptions o)
+FrontHub::FrontHub(core::Context& context, HttpFrontOptions o, std::shared_ptr<SharedLimits> shared)
     : options(std::move(o)),
+      limits(shared ? std::move(shared)
+                    : std::make_shared<SharedLimits>(options.config.api_rate, 1)),
       meters(options),
-      addresses(kConnectionsOfAddress * options.config.api_rate),
       context_(context),
       self_(options.config.FindRegion(options.region)->incarnation),
       forwarder_(ForwarderOptionsOf(options.config, self_, options.is_edge)),
@@ -172,13 +171,13 @@ uint64_t FrontHub::Ask(const RequestBody& request, WhenMoved when_moved, Answere
                        const Bearer& bearer) {
   const uint64_t number = forwarder_.Ask(SteadyNow(), request, when_moved, &output_, bearer);
   answered_.emplace(number, std::move(answered));
-  asio::post(io, [this] { CarryOut(); });
+  CarryOutSoon();
   return number;
 }
 
 void FrontHub::Cancel(uint64_t number) {
   if (answered_.erase(number) > 0) forwarder_.Cancel(SteadyNow(), number, &output_);
-  asio::post(io, [this] { CarryOut(); });
+  CarryOutSoon();
 }
 
 void FrontHub::Make(NewAccount account, Answered answered) {
@@ -201,8 +200,8 @@ void FrontHub::Tick() {
   forwarder_.Tick(SteadyNow(), &output_);
   CarryOut();
   if (options.on_regions_up) options.on_regions_up(forwarder_.regions_up());
-  const auto malformed = static_cast<double>(forwarder_.malformed());
-  meters.upstream.Increment(malformed - meters.upstream.Value());
+  const uint64_t before = std::exchange(malformed_counted_, forwarder_.malformed());
+  meters.upstream.Increment(static_cast<double>(malformed_counted_ - before));
 }
 
 std::optional<std::string> FrontHub::AllowedOrigin(std::string_view origin) const {
@@ -223,6 +222,15 @@ std::optional<std::string> FrontHub::AllowedOrigin(std::string_view origin) cons
 void FrontHub::Send(ForwarderOutput::Send send) {
   if (!lines_.contains(send.to) && !Connect(send.to).ok()) return;
   lines_.at(send.to)->link->Send(core::SharedBytes(std::move(send.bytes)));
+}
+
+// CarryOut makes several system calls, so all requests of one loop iteration share one call.
+void FrontHub::CarryOutSoon() {
+  if (std::exchange(is_carry_out_posted_, true)) return;
+  asio::post(io, [this] {
+    is_carry_out_posted_ = false;
+    CarryOut();
+  });
 }
 
 void FrontHub::CarryOut() {

@@ -1,7 +1,7 @@
-// FrontHub: what all connections of an HTTP front share: its loop, its meters, and its sockets to
+// FrontHub: what the connections on one thread of an HTTP front share: its loop, its meters, and its sockets to
 // the gateways of the regions.
 //
-// The driver of a Forwarder and of an AccountMaker. Used by the front's thread.
+// The driver of a Forwarder and of an AccountMaker. Used by that thread.
 #pragma once
 
 #include <prometheus/counter.h>
@@ -24,7 +24,7 @@
 #include "router/front/account_maker.h"
 #include "router/front/handshake_queue.h"
 #include "router/front/http_front.h"
-#include "router/requests/token_bucket.h"
+#include "router/front/shared_limits.h"
 
 namespace homeport::router {
 
@@ -63,7 +63,8 @@ class FrontHub {
   using Answered = std::function<void(const ResponseBody&, core::Incarnation forwarded_to)>;
 
   // `context` outlives it. REQUIRES: the configuration has the front's region.
-  FrontHub(core::Context& context, HttpFrontOptions options);
+  FrontHub(core::Context& context, HttpFrontOptions options,
+           std::shared_ptr<SharedLimits> shared = nullptr);
   ~FrontHub();
 
   // To the own region, before all else; others are connected to when they are needed.
@@ -80,17 +81,17 @@ class FrontHub {
   std::optional<std::string> AllowedOrigin(std::string_view origin) const;
 
   const HttpFrontOptions options;
+  const std::shared_ptr<SharedLimits> limits;
   const core::Security security = core::ProcessSecurity();
   // The connections that have not yet shown a valid token or, without [auth], sent a request, and
   // their sockets. They are empty without TLS and tokens, and outlive the handlers of `io`.
-  core::StrangerList strangers{kHttpStrangersMax};
+  core::StrangerList strangers{kHttpStrangersMax / limits->threads};
   std::unordered_map<uint64_t, std::pair<int, uint64_t>> stranger_sockets;  // With their inodes.
   uint64_t last_stranger = 0;
-  uint64_t unfinished_bytes = 0;  // Of the request bodies that are being read.
   FrontMeters meters;
-  KeyedBuckets addresses;
-  std::unordered_map<uint64_t, size_t> connections_of;  // by address; outlives the handlers of `io`
-  std::unordered_set<OpenStream*> streams;              // It outlives the handlers of `io`, too.
+  KeyedBuckets& addresses = *limits;
+  std::unordered_map<uint64_t, size_t>& connections_of = limits->connections;
+  std::unordered_set<OpenStream*> streams;  // It outlives the handlers of `io`.
   boost::asio::io_context io{1};
   HandshakeQueue handshakes{&io};
 
@@ -100,6 +101,7 @@ class FrontHub {
   core::Status Connect(core::Incarnation region);
   void Send(ForwarderOutput::Send send);
   void CarryOut();
+  void CarryOutSoon();
 
   core::Context& context_;
   const core::Incarnation self_;
@@ -108,6 +110,8 @@ class FrontHub {
   ForwarderOutput output_;
   std::unordered_map<uint64_t, Answered> answered_;  // never iterated
   std::unordered_map<uint64_t, Answered> making_;    // likewise
+  bool is_carry_out_posted_ = false;
+  uint64_t malformed_counted_ = 0;
   uint64_t next_making_ = 1;
   AccountMaker maker_;  // last: its thread uses the above
 };

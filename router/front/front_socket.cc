@@ -162,6 +162,12 @@ size_t FrontSocket::ReadNow(asio::mutable_buffer into, error_code& failed) {
   return 0;
 }
 
+size_t FrontSocket::WriteNow(std::string_view bytes) {
+  if (is_encrypted()) return 0;
+  return std::max<ssize_t>(0, ::send(tcp_.socket().native_handle(), bytes.data(), bytes.size(),
+                                     MSG_DONTWAIT | MSG_NOSIGNAL));
+}
+
 void FrontSocket::SayClose() {
   if (!is_encrypted() || !secure_->sending.empty()) return;
   secure_->tls->Close(&secure_->unsent);

@@ -65,6 +65,8 @@ class FrontSocket {
 
   // Reads what has arrived, without waiting. It fails with would_block if that is nothing.
   size_t ReadNow(boost::asio::mutable_buffer into, error_code& failed);
+  // Sends what the kernel takes at once, and returns how much that was. With TLS it sends nothing.
+  size_t WriteNow(std::string_view bytes);
   // With TLS, tells the client that nothing more will come, if that can be sent at once.
   void SayClose();
 
@@ -92,7 +94,7 @@ class FrontSocket {
     }
     return {};
   }
-  // Beast's handlers cannot be copied. They all run on the frontend's only thread, so their
+  // Beast's handlers cannot be copied. They all run on the connection's thread, so their
   // associated executor does not matter.
   template <class Handler>
   static Done Erased(Handler handler) {

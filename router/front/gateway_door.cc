@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/check.h"
+#include "router/overload/load_fields.h"
 #include "router/wire/renumber.h"
 #include "router/wire/wire.h"
 
@@ -49,6 +50,7 @@ void GatewayDoor::OnRequest(Instant now, ClientPeer peer, std::string bytes, Doo
   if (options_.keeps_requests) {
     kept_bytes_ += bytes.size() - asked.bytes.size();
     asked.bytes = bytes;
+    asked.deadline = DeadlineOf(now, bytes);
   }
   out->requests.push_back(std::move(bytes));
 }
@@ -71,6 +73,9 @@ void GatewayDoor::OnAnswer(std::string bytes, DoorOutput* out) {
   if (at == asked_.end()) return;  // forgotten meanwhile, or repeated
   ++stats_.answers;
   const auto [peer, origin_number] = at->second.origin;
+  if (at->second.was_rerouted && IsOverloadedResponse(bytes)) {
+    bytes = EncodeResponse(origin_number, OverloadedAfterResend());
+  }
   Forget(at);
   SetNumber(&bytes, origin_number);
   out->replies.push_back({peer, std::move(bytes)});
@@ -88,13 +93,22 @@ void GatewayDoor::Reconnected(DoorOutput* out) {
   }
 }
 
-void GatewayDoor::Rerouted(DoorOutput* out) {
+void GatewayDoor::Rerouted(DoorOutput* out, Instant now) {
   if (!options_.keeps_requests) return Reconnected(out);
   std::vector<uint64_t> numbers;
   numbers.reserve(by_age_.size());
   for (const auto& [forget_at, number] : by_age_) numbers.push_back(number);
   std::ranges::sort(numbers);
-  for (const uint64_t number : numbers) out->requests.push_back(asked_.at(number).bytes);
+  for (const uint64_t number : numbers) {
+    Asked& asked = asked_.at(number);
+    if (now > asked.deadline) {
+      Forget(asked_.find(number));
+      continue;
+    }
+    asked.was_rerouted = true;
+    SetDeadline(now, asked.deadline, &asked.bytes);
+    out->requests.push_back(asked.bytes);
+  }
 }
 
 void GatewayDoor::Tick(Instant now) {

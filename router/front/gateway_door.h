@@ -68,8 +68,9 @@ class GatewayDoor {
   void OnAnswer(std::string bytes, DoorOutput* out);
   // The connection to the gateway is a new one.
   void Reconnected(DoorOutput* out);
-  // Requests now go to another node. All that wait are sent again, in their order.
-  void Rerouted(DoorOutput* out);
+  // Requests now go to another node. All that wait are sent again, in their order,
+  // except those whose deadline is before `now`.
+  void Rerouted(DoorOutput* out, core::Instant now = {});
   void Tick(core::Instant now);
 
   size_t waiting() const { return asked_.size(); }
@@ -81,6 +82,8 @@ class GatewayDoor {
     Origin origin;
     core::Instant forget_at;
     std::string bytes;  // With `keeps_requests`.
+    core::Instant deadline;
+    bool was_rerouted = false;
   };
 
   using AskedMap = std::unordered_map<uint64_t, Asked>;  // by upstream number; never iterated

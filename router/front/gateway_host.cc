@@ -118,7 +118,7 @@ class GatewayHostImpl final : public GatewayHost {
     }
     const RegionLink::Change change = upstream_->Turn();
     if (change.is_reconnected) door_.Reconnected(&output_);
-    if (change.is_rerouted) door_.Rerouted(&output_);
+    if (change.is_rerouted) door_.Rerouted(&output_, now);
     SendRequests();
     SendReplies();
     output_ = {};

@@ -5,28 +5,25 @@
 #include <prometheus/gauge.h>
 
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ip/v6_only.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
 #include <boost/beast/websocket/rfc6455.hpp>
-#include <thread>
 #include <utility>
 
 #include "core/check.h"
 #include "core/io/clock.h"
 #include "core/io/files.h"
 #include "core/io/log.h"
-#include "core/net/listen_address.h"
 #include "router/api/api.h"
 #include "router/api/http_rules.h"
 #include "router/api/stream_session.h"
-#include "router/front/client_listener.h"
 #include "router/front/connection_place.h"
 #include "router/front/front_hub.h"
 #include "router/front/front_socket.h"
+#include "router/front/http_connection.h"
+#include "router/front/http_reply.h"
 #include "router/front/websocket_stream.h"
 #include "router/requests/token_bucket.h"
 #include "router/wire/access_rule.h"
@@ -53,29 +50,14 @@ constexpr size_t kBufferBytesMax = 16 << 10;  // of what is read and not yet par
 // so that large ones cannot lock them out.
 constexpr uint64_t kUnfinishedBytesMax = 128 << 20;
 constexpr uint64_t kSmallBodyBytes = 16 << 10;
-constexpr auto kShutdownMax = std::chrono::milliseconds(500);
 constexpr size_t kLingerBytesMax = 4 << 20;
 constexpr size_t kReadAheadBytes = 512;  // at once, while a request is held
-constexpr auto kTickEvery = std::chrono::milliseconds(50);
-constexpr auto kAcceptAgainAfter = std::chrono::milliseconds(100);
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 constexpr const char* kJsonType = "application/json";
 constexpr const char* kProblemType = "application/problem+json";
 constexpr const char* kForwardField = "Homeport-Forward";
+constexpr const char* kTimeoutField = "Homeport-Timeout-Ms";
 constexpr const char* kHomeField = "Homeport-Home";
-
-// Whose requests count together: of IPv6 a client has 64 bits to choose from.
-uint64_t AddressOf(const tcp::socket& socket) {
-  error_code failed;
-  const asio::ip::address address = socket.remote_endpoint(failed).address();
-  if (failed) return 0;
-  if (address.is_v4()) return address.to_v4().to_uint();
-  const asio::ip::address_v6 v6 = address.to_v6();
-  if (v6.is_v4_mapped()) return asio::ip::make_address_v4(asio::ip::v4_mapped, v6).to_uint();
-  uint64_t network = 0;
-  for (size_t i = 0; i < sizeof network; ++i) network = network << 8 | v6.to_bytes()[i];
-  return network;
-}
 
 // ---- HTTP
 
@@ -86,7 +68,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
         place_(std::make_shared<ConnectionPlace>(hub, address, socket.native_handle())),
         stream_(std::move(socket), &hub->security, &hub->handshakes),
         bucket_(hub->options.config.api_rate, &hub->addresses, address) {}
-  ~Connection() { hub_->unfinished_bytes -= unfinished_bytes_; }
+  ~Connection() { hub_->limits->unfinished_bytes -= unfinished_bytes_; }
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
@@ -103,7 +85,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
  private:
   using Request = http::request<http::string_body>;
-  using Reply = http::response<http::string_body>;
+  using Reply = HttpReply;
 
   // Not http::async_read_header: Beast 1.81 holds each read against header_limit, not their sum.
   void ReadHead(size_t parsed) {
@@ -186,6 +168,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
     }
   }
   void ReadBody() {
+    // A small body usually arrives with its head.
+    if (const auto left = parser_->content_length_remaining(); left && *left <= buffer_.size()) {
+      error_code failed;
+      buffer_.consume(parser_->put(buffer_.data(), failed));
+      return OnBodyPart(failed);
+    }
     http::async_read_some(
         stream_, buffer_, *parser_,
         [self = shared_from_this()](error_code failed, size_t) { self->OnBodyPart(failed); });
@@ -194,11 +182,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void OnBodyPart(error_code failed) {
     if (failed || parser_->is_done()) return OnRead(failed);
     const uint64_t size = parser_->get().body().size();
-    hub_->unfinished_bytes += size - std::exchange(unfinished_bytes_, size);
-    if (hub_->unfinished_bytes <= kUnfinishedBytesMax * (size > kSmallBodyBytes ? 1 : 2)) {
+    hub_->limits->unfinished_bytes += size - std::exchange(unfinished_bytes_, size);
+    if (hub_->limits->unfinished_bytes <= kUnfinishedBytesMax * (size > kSmallBodyBytes ? 1 : 2)) {
       return ReadBody();
     }
-    hub_->unfinished_bytes -= std::exchange(unfinished_bytes_, 0);
+    hub_->limits->unfinished_bytes -= std::exchange(unfinished_bytes_, 0);
     std::string().swap(parser_->get().body());
     hub_->security.Refuse(core::Refusal::kLimit, stream_.caller(), "send an HTTP request",
                           "too many requests are unfinished");
@@ -207,7 +195,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   }
 
   void OnRead(error_code failed) {
-    hub_->unfinished_bytes -= std::exchange(unfinished_bytes_, 0);
+    hub_->limits->unfinished_bytes -= std::exchange(unfinished_bytes_, 0);
     if (failed == beast::error::timeout && place_->is_stranger()) {
       hub_->security.Refuse(core::Refusal::kLimit, {place_->client(), {}},
                             "connect to the HTTP API", "it was not authenticated in time");
@@ -273,6 +261,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     if (const auto* refused = std::get_if<ApiError>(&read)) {
       return Refuse(refused->http_status, refused->status, refused->allow);
     }
+    const auto deadline = DeadlineAfter(SteadyNow(), View(request[kTimeoutField]), kTimeoutField);
+    if (!deadline.ok()) return Refuse(400, deadline.status());
     const auto answered = [self = shared_from_this()](const ResponseBody& body,
                                                       core::Incarnation forwarded_to) {
       self->OnAnswer(body, forwarded_to);
@@ -284,7 +274,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     const auto& asked = std::get<RequestBody>(read);
     const bool goes_itself = beast::iequals(request[kForwardField], "no");
     number_ = hub_->Ask(asked, goes_itself ? WhenMoved::kTell : WhenMoved::kForward, answered,
-                        {TokenOf(request), place_->client()});
+                        {TokenOf(request), place_->client(), *deadline});
     if (WaitOf(asked) > core::Duration(0)) Watch();
   }
 
@@ -326,21 +316,16 @@ class Connection : public std::enable_shared_from_this<Connection> {
   }
 
   Reply MakeReply(int http_status, const char* type, std::string body) {
-    Reply reply(static_cast<http::status>(http_status), version_);
-    reply.keep_alive(keep_alive_);
-    if (*type != 0) reply.set(http::field::content_type, type);
-    reply.set(http::field::date, HttpDate(core::WallNow()));
-    reply.set(http::field::cache_control, "no-store");
-    if (const auto* home = std::exchange(home_, nullptr)) reply.set(kHomeField, home->name);
+    Reply reply(http_status, version_ >= 11, keep_alive_, std::move(body));
+    if (*type != 0) reply.Add(http::field::content_type, type);
+    reply.Add(http::field::cache_control, "no-store");
+    if (const auto* home = std::exchange(home_, nullptr)) reply.Add(kHomeField, home->name);
     if (!origin_.empty()) {
-      reply.set(http::field::access_control_allow_origin, origin_);
-      reply.set(http::field::access_control_expose_headers,
+      reply.Add(http::field::access_control_allow_origin, origin_);
+      reply.Add(http::field::access_control_expose_headers,
                 fmt::format("Retry-After, {}", kHomeField));
-      reply.set(http::field::vary, "Origin");
+      reply.Add(http::field::vary, "Origin");
     }
-    reply.body() = std::move(body);
-    if (http_status != 204) reply.prepare_payload();
-    if (is_head_) reply.body().clear();  // its client would take it for the next answer
     return reply;
   }
   void Refuse(int http_status, const Status& why, const std::string& allow = "") {
@@ -348,40 +333,43 @@ class Connection : public std::enable_shared_from_this<Connection> {
     const Json problem = ProblemJson(hub_->options.config, why, http_status);
     Reply reply = MakeReply(http_status, kProblemType, core::ToText(problem));
     if (!allow.empty()) {
-      reply.set(http::field::allow,
+      reply.Add(http::field::allow,
                 allow.find("GET") == std::string::npos ? allow : allow + ", HEAD");
     }
     if (http_status == 401) {
       const bool has_token = core::RefusalOf(why) != core::Refusal::kNoToken;
-      reply.set(http::field::www_authenticate,
+      reply.Add(http::field::www_authenticate,
                 has_token ? R"(Bearer error="invalid_token")" : "Bearer");
     }
     if (http_status == 426) {
-      reply.set(http::field::upgrade, "websocket");
-      reply.set(http::field::connection, keep_alive_ ? "upgrade" : "upgrade, close");
+      reply.Add(http::field::upgrade, "websocket");
     }
     if (why.code() == core::Code::kOverloaded) {
-      reply.set(http::field::retry_after, std::to_string(why.detail() / 1000 + 1));
+      reply.Add(http::field::retry_after, std::to_string(why.detail() / 1000 + 1));
     }
     Write(std::move(reply));
   }
   void Preflight() {
     Reply reply = MakeReply(204, "", "");
-    reply.set(http::field::access_control_allow_methods, "GET, POST, PUT, DELETE");
-    reply.set(http::field::access_control_allow_headers,
-              fmt::format("Authorization, Content-Type, {}", kForwardField));
-    reply.set(http::field::access_control_max_age, "600");
+    reply.Add(http::field::access_control_allow_methods, "GET, POST, PUT, DELETE");
+    reply.Add(http::field::access_control_allow_headers,
+              fmt::format("Authorization, Content-Type, {}, {}", kForwardField, kTimeoutField));
+    reply.Add(http::field::access_control_max_age, "600");
     Write(std::move(reply));
   }
   void Write(Reply reply) {
-    reply_.emplace(std::move(reply));
-    Tcp().expires_after(kQuietMax);
-    http::async_write(stream_, *reply_, [self = shared_from_this()](error_code failed, size_t) {
-      self->reply_.reset();
+    reply_ = std::move(reply).Text(/*has_body=*/!is_head_);
+    const size_t sent = stream_.WriteNow(reply_);
+    const auto on_written = [self = shared_from_this()](error_code failed = {}, size_t = 0) {
+      std::string().swap(self->reply_);
       if (failed) return;
       if (!self->keep_alive_) return self->Shut();
       self->Read();
-    });
+    };
+    // Posted, so that a pipeline of refused requests does not recurse.
+    if (sent == reply_.size()) return asio::post(hub_->io, on_written);
+    Tcp().expires_after(kQuietMax);
+    asio::async_write(stream_, asio::buffer(reply_) + sent, on_written);
   }
   // Closing at once, with bytes of the client's unread, would take back what it was told.
   void Shut() {
@@ -407,7 +395,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   FrontSocket stream_;
   beast::flat_buffer buffer_{kBufferBytesMax};
   std::optional<http::request_parser<http::string_body>> parser_;
-  std::optional<Reply> reply_;
+  std::string reply_;
   ConnectionBucket bucket_;
   uint64_t number_ = 0;                       // of what is asked and not answered
   const core::RegionConfig* home_ = nullptr;  // to which the request was passed on
@@ -419,113 +407,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool is_head_ = false;  // the request's method
 };
 
-// ---- the front
-
-class HttpFrontThread final : public HttpFront {
- public:
-  HttpFrontThread(core::Context& context, HttpFrontOptions options)
-      : hub_(context, std::move(options)),
-        acceptor_(hub_.io),
-        accept_again_(hub_.io),
-        tick_(hub_.io) {}
-  ~HttpFrontThread() override {
-    if (!thread_.joinable()) return;
-    asio::post(hub_.io, [this] { Stop(); });
-    thread_.join();
-  }
-
-  Status Listen() {
-    RETURN_IF_ERROR(CheckProcessSecurity(hub_.options.config));
-    RETURN_IF_ERROR(hub_.Connect());
-    const auto where = core::SplitHostPort(hub_.options.address);
-    if (!where) return Failed("expected HOST:PORT");
-    const core::Resolved found = core::Resolve(*where);
-    if (!found.ok()) return Failed(found.status().message());
-    error_code failed;
-    const tcp::endpoint endpoint(asio::ip::make_address(found->front().Numeric().host, failed),
-                                 where->port);
-    if (!failed) acceptor_.open(endpoint.protocol(), failed);
-    if (!failed && endpoint.address().is_v6())
-      acceptor_.set_option(asio::ip::v6_only(false), failed);
-    if (!failed) acceptor_.set_option(asio::socket_base::reuse_address(true), failed);
-    if (!failed) acceptor_.bind(endpoint, failed);
-    if (!failed) acceptor_.listen(asio::socket_base::max_listen_connections, failed);
-    if (failed) return Failed(failed.message());
-    address_ = core::JoinHostPort({where->host, acceptor_.local_endpoint().port()});
-    Accept();
-    Tick();
-    thread_ = std::thread([this] { hub_.io.run(); });
-    return {};
-  }
-  const std::string& address() const override { return address_; }
-
- private:
-  Status Failed(const std::string& why) const {
-    return Status::Io(fmt::format("cannot serve clients on {}: {}", hub_.options.address, why));
-  }
-  // Sends a close frame on every WebSocket. Tick ends the loop once they are closed.
-  void Stop() {
-    if (hub_.streams.empty()) return hub_.io.stop();
-    error_code ignored;
-    acceptor_.close(ignored);
-    stop_by_ = SteadyNow() + kShutdownMax;
-    for (OpenStream* stream : hub_.streams) stream->CloseForShutdown();
-  }
-  void Accept() {
-    if (hub_.handshakes.is_long()) {
-      return hub_.handshakes.Add([this] {
-        if (acceptor_.is_open()) Accept();
-      });
-    }
-    if (!ConnectionPlace::MakeRoomForStranger(&hub_)) return AcceptLater(false);
-    acceptor_.async_accept([this](error_code failed, tcp::socket socket) {
-      if (failed == asio::error::operation_aborted) return;
-      if (failed) return AcceptLater();
-      const uint64_t address = AddressOf(socket);
-      if (!ConnectionPlace::IsLeft(hub_, address) ||
-          core::IsReservedDescriptor(socket.native_handle())) {
-        hub_.meters.refused.Increment();
-      } else {
-        socket.set_option(tcp::no_delay(true), failed);  // news must not wait behind an answer
-        std::make_shared<Connection>(&hub_, std::move(socket), address)->Read();
-      }
-      Accept();
-    });
-  }
-  // Out of descriptors: some must be closed first.
-  void AcceptLater(bool is_refusal = true) {
-    if (is_refusal) hub_.meters.refused.Increment();
-    accept_again_.expires_after(kAcceptAgainAfter);
-    accept_again_.async_wait([this](error_code failed) {
-      if (!failed && acceptor_.is_open()) Accept();
-    });
-  }
-  void Tick() {
-    tick_.expires_after(kTickEvery);
-    tick_.async_wait([this](error_code failed) {
-      if (failed) return;
-      if (stop_by_ && (hub_.streams.empty() || SteadyNow() >= *stop_by_)) return hub_.io.stop();
-      hub_.Tick();
-      Tick();
-    });
-  }
-
-  FrontHub hub_;
-  tcp::acceptor acceptor_;
-  asio::steady_timer accept_again_;
-  asio::steady_timer tick_;
-  std::string address_;
-  std::optional<core::Instant> stop_by_;
-  std::thread thread_;
-};
-
 }  // namespace
 
-Result<std::unique_ptr<HttpFront>> HttpFront::Start(core::Context& context,
-                                                    HttpFrontOptions options) {
-  auto front = std::make_unique<HttpFrontThread>(context, std::move(options));
-  RETURN_IF_ERROR(front->Listen());
-  return std::unique_ptr<HttpFront>(std::move(front));
+void ServeHttp(FrontHub* hub, tcp::socket socket, uint64_t address) {
+  std::make_shared<Connection>(hub, std::move(socket), address)->Read();
 }
 
 }  // namespace homeport::router

@@ -1,5 +1,5 @@
 // HttpFront: the HTTP/1.1 and WebSocket door of a gateway: translates JSON to client.capnp and
-// back, on a thread of its own. docs/gateway.md.
+// back, on threads of its own. docs/gateway.md.
 //
 // A driver: what requests mean is in api.h, what a stream does in stream_session.h, who waits for
 // what in upstream.h. Everything a client can make us keep is bounded.
@@ -25,10 +25,10 @@ struct HttpFrontOptions {
   std::shared_ptr<prometheus::Registry> registry;
   size_t connections_max = 100000;
   // Optional. Returns why the gateway cannot answer at present, or an empty string. It is called
-  // on the frontend's thread.
+  // on the frontend's threads.
   std::function<std::string()> why_gateway_is_silent = {};
   bool is_edge = false;  // See ForwarderOptions.
-  // Optional. The frontend's thread calls it regularly with the number of regions that respond.
+  // Optional. The frontend's threads call it regularly with the number of regions that respond.
   std::function<void(size_t)> on_regions_up = {};
 };
 

@@ -102,7 +102,7 @@ class Stream final : public OpenStream, public std::enable_shared_from_this<Stre
                              std::holds_alternative<TypingRequest>(ask.request);
       numbers_[ask.token] =
           hub_->Ask(ask.request, is_signal ? WhenMoved::kForward : WhenMoved::kTell,
-                    AnswerTo(ask.token), {session_.bearer_token(), place_->client()});
+                    AnswerTo(ask.token), {session_.bearer_token(), place_->client(), ask.deadline});
     }
     for (auto& [token, account] : out.creations) {
       account.token = session_.bearer_token();

@@ -6,7 +6,8 @@
 
 #include "core/check.h"
 #include "router/gateway/gateway_impl.h"
-#include "router/wire/request_traits.h"
+#include "router/overload/load_fields.h"
+#include "router/wire/bearer.h"
 #include "router/wire/sealed_identity.h"
 
 namespace homeport::router {
@@ -70,11 +71,15 @@ Gateway::Impl::Impl(GatewayOptions o, const core::StoreView* s, const RegionView
       account_ids(options.config.shards),
       repeats(options.answered_max, options.config.secret) {
   stats.errors_by_code.resize(static_cast<size_t>(core::kLastCode) + 1);
+  // Each node has its own level, so callers must keep one for each shard.
+  const bool has_nodes = !options.config.FindRegion(self)->nodes.empty();
+  if (options.queues_requests) queue.emplace(has_nodes ? options.config.shards : 1);
 }
 
 void Gateway::Impl::Begin(Instant at, GatewayOutput* to) {
   now = at;
   out = to;
+  start_by = Instant::max();
   states.Refresh(now, options.states_age_max);
   admission.Begin(now);
   for (const Uin account : signals.Expire(now)) polls.Wake(SignalsOf(account));
@@ -90,6 +95,7 @@ void Gateway::Impl::Reply(const Origin& origin, const ResponseBody& body) {
     if (status->code() == core::Code::kMoved) ++stats.moved;
   }
   std::string bytes = EncodeResponse(origin.number, body, states.blocked());
+  if (queue && queue->is_shedding()) SetAdmissionLevel(queue->Level(), &bytes);
   stats.reply_bytes += bytes.size();
   out->replies.push_back({origin.peer, origin.number, std::move(bytes), KindOf(body)});
   if (status != nullptr) out->replies.back().code = status->code();
@@ -156,20 +162,16 @@ void Gateway::Receive(Instant now, ClientPeer peer, const core::Caller* caller,
     ++self.stats.repeated;
     return;
   }
-  // The limit of a user comes after the check, so that nobody else can use it up.
   if (Status refused = self.rates.TakeOfConnection(now, peer); !refused.ok()) {
     ++self.stats.limited;
     return self.Reply(origin, refused);
   }
-  if (!self.Authorize(origin, caller, bytes, &request)) return;
-  if (Status refused = self.rates.TakeOfUser(now, request.body); !refused.ok()) {
-    ++self.stats.limited;
-    return self.Reply(origin, refused);
+  ArrivedRequest arrived{origin, std::move(request)};
+  if (caller != nullptr) {
+    arrived.caller = std::make_unique<core::Caller>(*caller);
+    arrived.client_address = BearerAddressOf(bytes);
   }
-  const auto writer = OwnWriterOf(request.body);
-  self.AnswerOrAwaitArrival(origin, std::move(request.body), request.known,
-                            now + self.options.arrival_hold);
-  if (writer && self.options.config.follow_writes > 0) self.Follow(*writer, request.from);
+  self.QueueOrStart(std::move(arrived), bytes);
 }
 
 void Gateway::ReplyRefused(ClientPeer peer, uint64_t number) {
@@ -203,7 +205,8 @@ std::optional<Instant> Gateway::NextDeadline() const {
   const bool tells = told && impl_->region->AcceptsWrites().ok();
   std::optional<Instant> next = tells ? told : std::nullopt;
   for (const auto& due :
-       {impl_->polls.NextDeadline(), impl_->arrivals.NextDeadline(),
+       {impl_->queue ? impl_->queue->NextDeadline(impl_->commands.size()) : std::nullopt,
+        impl_->polls.NextDeadline(), impl_->arrivals.NextDeadline(),
         impl_->strangers.NextDeadline(), impl_->follow_journal.NextDeadline(),
         impl_->polls.has_signal_polls() ? impl_->signals.NextDeadline() : std::nullopt}) {
     if (due && (!next || *due < *next)) next = due;

@@ -20,6 +20,7 @@
 // gives out. Not thread safe. Design sections 4, 8 and 9.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -36,6 +37,7 @@
 #include "quorum_queue/protocol/group_orders.h"
 #include "replicator/region.h"
 #include "router/directory/directory.h"
+#include "router/overload/priority.h"
 #include "router/requests/long_polls.h"
 #include "router/wire/views.h"
 #include "router/wire/wire.h"
@@ -65,6 +67,8 @@ struct GatewayOptions {
   // While a shard is not ready, how old what is known about it may be.
   core::Duration status_age_max = std::chrono::milliseconds(100);
   std::shared_ptr<core::Authenticator> tokens = {};  // It is needed if `config` has [auth].
+  // Turns overload control on. Receive then only queues most requests, and StartNext starts them.
+  bool queues_requests = false;
 };
 
 // What the gateway asks of its Region.
@@ -147,6 +151,13 @@ struct GatewayStats {
   uint64_t repeated = 0;  // dropped, because the first waits for its answer or has had it
   std::vector<uint64_t> errors_by_code;  // index: Code
   uint64_t cancels = 0;
+  // Overload control.
+  std::array<uint64_t, kRequestClasses> shed_by_class = {};
+  uint64_t expired = 0;
+  uint64_t started = 0;
+  core::Duration waited{0};  // The total time that the started requests were queued.
+  size_t queued = 0;
+  std::optional<AdmissionLevel> level = {};  // It is set while load is shed.
 };
 
 class Gateway {
@@ -160,6 +171,9 @@ class Gateway {
   // `caller` is the connection on which the request entered the region. It may be null.
   void Receive(core::Instant now, ClientPeer peer, const core::Caller* caller,
                std::string_view bytes, GatewayOutput* out);
+  // Starts the next queued request, after refusing those before it that have waited too long.
+  // Returns false if there is nothing to do now. NextDeadline says when to call it again.
+  bool StartNext(core::Instant now, GatewayOutput* out);
   // The transport could not take a reply: the same request is answered anew when it comes again.
   void ReplyRefused(ClientPeer peer, uint64_t number);
   void OnDone(core::Instant now, const replicator::Done& done, GatewayOutput* out);

@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "router/wire/bearer.h"
 #include "router/wire/sealed_identity.h"
 
 namespace homeport::router {
@@ -11,7 +10,7 @@ namespace homeport::router {
 using core::Status;
 
 bool Gateway::Impl::Authorize(const Origin& origin, const core::Caller* caller,
-                              std::string_view bytes, DecodedRequest* request) {
+                              const std::string& client, DecodedRequest* request) {
   Verdict verdict =
       authorizer.Check(now, {origin.peer, caller, request->token}, request->body, region->ready());
   lease = verdict.lease;
@@ -20,8 +19,7 @@ bool Gateway::Impl::Authorize(const Origin& origin, const core::Caller* caller,
     // Only a frontend is believed when it says for whom it asks.
     const bool is_front = caller->identity ? core::IsServerRole(caller->identity->role)
                                            : IsFront(sealing_key, origin.peer);
-    const std::string client = is_front ? BearerAddressOf(bytes) : "";
-    if (!client.empty()) verdict.audit->from = client + " via " + caller->address;
+    if (is_front && !client.empty()) verdict.audit->from = client + " via " + caller->address;
     audits.insert_or_assign(origin, std::move(*verdict.audit));
   }
   if (verdict.status.code() == core::Code::kOverloaded) ++stats.limited;

@@ -1,6 +1,7 @@
 // Gateway::Impl: what the parts of the gateway have in common. Only they include this.
 //
 //   gateway.cc                   requests come in, answers go out, time passes
+//   gateway_queue.cc             requests wait for their turn, or are shed
 //   gateway_access.cc            who may ask, and the audit log
 //   gateway_arrivals.cc          requests about who is moving here wait for that
 //   gateway_commands.cc          what is written: checked, executed, answered when it is done
@@ -33,6 +34,7 @@
 #include "router/gateway/follower.h"
 #include "router/gateway/gateway.h"
 #include "router/gateway/region_report.h"
+#include "router/overload/request_queue.h"
 #include "router/requests/arrivals.h"
 #include "router/requests/long_polls.h"
 #include "router/requests/repeat_filter.h"
@@ -57,6 +59,13 @@ struct PendingCommand {
   core::Uin revokes = {};  // The user whose tokens it revokes.
 };
 
+struct ArrivedRequest {
+  RequestOrigin origin;
+  DecodedRequest decoded;
+  std::unique_ptr<core::Caller> caller = {};
+  std::string client_address = {};  // As in Bearer. It is read only if there is a caller.
+};
+
 struct Gateway::Impl {
   using Origin = RequestOrigin;
 
@@ -64,6 +73,11 @@ struct Gateway::Impl {
 
   // Of the call that runs.
   void Begin(core::Instant at, GatewayOutput* to);
+
+  // ---- the queue
+  void QueueOrStart(ArrivedRequest&& request, std::string_view bytes);
+  void Start(ArrivedRequest&& request);
+  void Shed(const Origin& origin, RequestClass of);
 
   // ---- answers
   void Reply(const Origin& origin, const ResponseBody& body);
@@ -75,7 +89,7 @@ struct Gateway::Impl {
 
   // ---- access
   // Sets `lease` and `may_read_bodies`. Returns false if it has refused the request.
-  bool Authorize(const Origin& origin, const core::Caller* caller, std::string_view bytes,
+  bool Authorize(const Origin& origin, const core::Caller* caller, const std::string& client,
                  DecodedRequest* request);
   // Returns kUnauthenticated if the token of a request that has waited is no longer valid.
   core::Status CheckLease(const Origin& origin, const std::optional<core::TokenLease>& held);
@@ -202,6 +216,8 @@ struct Gateway::Impl {
   FollowJournal follow_journal;
   AccountIds account_ids;
   RepeatFilter repeats;
+  std::optional<RequestQueue<ArrivedRequest>> queue;
+  RepeatFilter queued_reads{0, options.config.secret};  // Those that have not been cancelled.
   boost::unordered_flat_map<uint64_t, PendingCommand> commands;  // by ticket; never walked
   std::optional<replicator::Ticket> ids_asked;                   // a block of them
   std::map<replicator::Ticket, Origin> digests;
@@ -217,6 +233,7 @@ struct Gateway::Impl {
   GatewayOutput* out = nullptr;
   std::optional<core::TokenLease> lease;  // Of the request that is being answered.
   bool may_read_bodies = true;
+  core::Instant start_by = core::Instant::max();
 };
 
 }  // namespace homeport::router

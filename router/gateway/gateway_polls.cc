@@ -68,6 +68,10 @@ void Gateway::Impl::Answer(const Origin&, const CancelRequest&) {
 
 void Gateway::Impl::Cancel(const Origin& origin) {
   ++stats.cancels;
+  if (queued_reads.IsRepeated(origin)) {
+    queued_reads.StopWaiting(origin);
+    return repeats.StopWaiting(origin);
+  }
   if (const LongPoll* poll = polls.Find(origin.peer, origin.number)) NoteListener(poll->listener());
   if (polls.Cancel(origin.peer, origin.number) || arrivals.Cancel(origin.peer, origin.number)) {
     repeats.StopWaiting(origin);

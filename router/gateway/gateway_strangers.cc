@@ -35,10 +35,13 @@ void Gateway::Impl::HoldForWord(const Origin& origin, Uin about, Uin sender, cor
             100, "too many messages are waiting for a lookup of their recipient; try again"));
   }
   repeats.Wait(origin);
-  strangers.Hold(now, about, sender, [this, origin, came, command = std::move(command)]() mutable {
-    repeats.StopWaiting(origin);
-    Submit(origin, std::move(command), came);
-  });
+  strangers.Hold(now, about, sender,
+                 [this, origin, came, deadline = start_by, command = std::move(command)]() mutable {
+                   repeats.StopWaiting(origin);
+                   const Instant outer = std::exchange(start_by, deadline);
+                   Submit(origin, std::move(command), came);
+                   start_by = outer;
+                 });
 }
 
 bool Gateway::Impl::AwaitsJoining(const core::SendMessage& message, Instant came) const {

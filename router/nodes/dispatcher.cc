@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "router/nodes/request_route.h"
+#include "router/overload/load_fields.h"
 
 namespace homeport::router {
 
@@ -63,12 +64,27 @@ void Dispatcher::Receive(Instant now, ClientPeer peer, SharedBytes bytes, Dispat
         Status::Overloaded(kRetryAfterMs, "too many requests are waiting at this node; try again"),
         out);
   }
+  const Priority priority = PriorityOf(decoded.body, decoded.token, IsBulk(bytes.view()));
+  if (const auto level = early_refusal_.Refuses(now, priority); level && !is_repeated) {
+    out->responses.push_back({peer, key.second,
+                              SharedBytes(ShedResponse(key.second, priority.request_class, *level)),
+                              core::Code::kOverloaded});
+    return;
+  }
+  const Instant deadline = DeadlineOf(now, bytes.view());
   const core::Duration hold =
       std::min<core::Duration>(std::chrono::milliseconds(route.wait_ms), kHoldMax);
   Request& request = is_repeated ? known->second : requests_[key];
   request_bytes_ += bytes.size() - request.bytes.size();
-  request = {is_repeated ? request.arrival : ++arrivals_, route.shard,      route.is_perishable,
-             now + hold + options_.forget_after,          std::move(bytes), std::move(caller)};
+  request = {is_repeated ? request.arrival : ++arrivals_,
+             route.shard,
+             route.is_perishable,
+             now + hold + options_.forget_after,
+             std::move(bytes),
+             std::move(caller),
+             priority,
+             deadline,
+             is_repeated ? request.primaries_asked : uint32_t{shard.primary.node != NodeNumber()}};
   Send(key, request, out);
 }
 
@@ -79,12 +95,34 @@ void Dispatcher::Send(const Key& key, const Request& request, DispatcherOutput* 
                            key.second, request.shard, primary.term, request.bytes, request.caller});
 }
 
+void Dispatcher::SendToNewPrimary(Instant now, const Key& key, DispatcherOutput* out) {
+  Request& request = requests_.at(key);
+  if (now > request.deadline) {
+    return Refuse(key,
+                  Status::Unavailable("the request's timeout passed while its shard had no "
+                                      "primary; whether it was carried out is unknown"),
+                  out);
+  }
+  std::string bytes(request.bytes.view());
+  SetDeadline(now, request.deadline, &bytes);
+  request.bytes = SharedBytes(std::move(bytes));
+  ++request.primaries_asked;
+  Send(key, request, out);
+}
+
 void Dispatcher::OnResponse(NodeMessage response, DispatcherOutput* out) {
   const Key key(response.peer.value(), response.number);
   const auto request = requests_.find(key);
   if (request == requests_.end()) return;
   // A replaced primary's error must not overtake the request that was resent to its successor.
   if (response.term != shards_[request->second.shard.value()].primary.term) return;
+  const Priority& priority = request->second.priority;
+  if (response.node != options_.self)
+    early_refusal_.Learn(ticked_at_, priority, response.body.view(), nullptr);
+  if (request->second.primaries_asked > 1 && priority.is_command &&
+      IsOverloadedResponse(response.body.view())) {
+    return Refuse(key, OverloadedAfterResend(), out);
+  }
   request_bytes_ -= request->second.bytes.size();
   requests_.erase(request);
   out->responses.push_back({response.peer, response.number, std::move(response.body)});
@@ -97,7 +135,7 @@ void Dispatcher::SetPrimary(Instant now, core::ShardId shard, const PrimaryLink&
   if (primary.node != NodeNumber()) {
     if (state.primary == primary) return;
     state = {primary, std::nullopt, false, {}};
-    for (const Key& key : Select(is_of_shard)) Send(key, requests_.at(key), out);
+    for (const Key& key : Select(is_of_shard)) SendToNewPrimary(now, key, out);
     return;
   }
   state.primary = {};
@@ -114,6 +152,7 @@ void Dispatcher::StoodStill(Instant now, DispatcherOutput* out) {
 }
 
 void Dispatcher::Tick(Instant now) {
+  ticked_at_ = now;
   if (now < sweep_at_) return;
   sweep_at_ = now + kSweepEvery;
   for (core::ShardId shard(0); shard.value() < shards_.size(); ++shard) {

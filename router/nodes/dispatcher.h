@@ -22,6 +22,7 @@
 #include "core/config/config.h"
 #include "core/time.h"
 #include "router/nodes/node_messages.h"
+#include "router/overload/early_refusal.h"
 
 namespace homeport::router {
 
@@ -32,6 +33,7 @@ struct DispatcherOptions {
   core::Duration wait_for_primary = std::chrono::seconds(3);
   // A request that a primary has not answered this long after its wait is forgotten.
   core::Duration forget_after = std::chrono::seconds(60);
+  NodeNumber self = {};
 };
 
 // How a shard's primary is reached. `connection` changes if messages to it may have been lost.
@@ -90,6 +92,9 @@ class Dispatcher {
     core::Instant forget_at;
     core::SharedBytes bytes;
     core::CallerPtr caller;
+    Priority priority;
+    core::Instant deadline;
+    uint32_t primaries_asked = 0;
   };
   struct Shard {
     PrimaryLink primary;
@@ -99,6 +104,7 @@ class Dispatcher {
   };
 
   void Send(const Key& key, const Request& request, DispatcherOutput* out) const;
+  void SendToNewPrimary(core::Instant now, const Key& key, DispatcherOutput* out);
   void Refuse(const Key& key, const core::Status& why, DispatcherOutput* out);
   void Forget(const Key& key);
   // Returns the keys of the matching requests, in order of arrival.
@@ -113,6 +119,8 @@ class Dispatcher {
   uint64_t arrivals_ = 0;
   core::Instant refuses_perishable_until_;
   core::Instant sweep_at_;
+  core::Instant ticked_at_;
+  EarlyRefusal early_refusal_;  // It holds only the levels of other nodes.
 };
 
 }  // namespace homeport::router

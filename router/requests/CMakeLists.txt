@@ -1,1 +1,1 @@
-homeport_folder(USES router/wire LINK Boost::headers)
+homeport_folder(USES router/overload LINK Boost::headers)

@@ -33,7 +33,8 @@ class KeyedBuckets {
   // Of more than `keys_max` keys at once some go unlimited.
   explicit KeyedBuckets(uint32_t per_second, size_t keys_max = 65536)
       : per_second_(per_second), keys_max_(keys_max) {}
-  std::optional<core::Duration> Take(core::Instant now, uint64_t key, uint32_t share = 1);
+  virtual ~KeyedBuckets() = default;
+  virtual std::optional<core::Duration> Take(core::Instant now, uint64_t key, uint32_t share = 1);
   size_t size() const { return buckets_.size(); }
 
  private:

@@ -7,6 +7,8 @@ foreach(test router_test api_test)
   target_compile_definitions(${test} PRIVATE HOMEPORT_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 endforeach()
 homeport_test(access_test access/*_test.cc NO_THREADS USES router/api router/nodes messaging_world)
+homeport_test(overload_test overload/*_test.cc NO_THREADS
+  USES router/front router/nodes messaging_world)
 
 # Simulated regions with gateways, clients and leases.
 homeport_test(gateway_worlds_test worlds/*_test.cc NO_THREADS

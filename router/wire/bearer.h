@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/time.h"
 #include "router/wire/wire.h"
 
 namespace homeport::router {
@@ -11,6 +12,7 @@ namespace homeport::router {
 struct Bearer {
   std::string_view token = {};
   std::string_view address = {};  // The client's HOST:PORT. It serves only the audit log.
+  core::Instant deadline = core::Instant::max();  // When the client gives up. Upstream encodes it.
 };
 
 std::string EncodeRequestFor(const Bearer& bearer, uint64_t number, const RequestBody& body,

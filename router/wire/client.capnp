@@ -127,6 +127,8 @@ struct Request {
   fromRegion @62 :UInt16;      # incarnation of the region that the client is nearest to; 0: it does not say
   token @85 :Data;             # A JWT. Whoever passes the request on leaves it in.
   clientAddress @89 :Data;     # Set by an HTTP frontend, for the audit log.
+  timeoutMs @93 :UInt32;       # How much longer the caller waits for the response. 0 means no limit.
+  isBulk @94 :Bool;            # Lowers the request to the class of imports. Nothing raises a class.
   union {
     hello @2 :Void;
     newUin @3 :Void;
@@ -285,6 +287,7 @@ struct Response {
   blocked @35 :List(UInt16);   # where clients are not to go, by then
   recordAt @36 :Version;       # changed: version of the record that was put
   proof @52 :UInt64;           # written, of a claim: to be brought when the name is taken
+  admission @57 :UInt64;       # Not 0 while the server sheds load. See docs/overload.md.
   union {
     error @2 :Error;
     hello @3 :Hello;

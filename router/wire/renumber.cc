@@ -25,7 +25,7 @@ Number Little(std::string_view bytes, size_t at) {
 
 // Where the number stands: after the table of segments, where the root pointer says.
 // https://capnproto.org/encoding.html
-std::optional<size_t> OffsetOf(std::string_view message) {
+std::optional<size_t> OffsetOf(std::string_view message, size_t* data_bytes = nullptr) {
   if (message.size() < 2 * kWord) return std::nullopt;
   const uint64_t segments = uint64_t{Little<uint32_t>(message, 0)} + 1;
   if (segments > kSegmentsMax) return std::nullopt;
@@ -40,6 +40,7 @@ std::optional<size_t> OffsetOf(std::string_view message) {
   const uint64_t data_words = root >> 32 & 0xffff;
   if (!is_struct || !is_forward || data_words <= kNumberWord) return std::nullopt;
   if (data_at + data_words > words) return std::nullopt;
+  if (data_bytes != nullptr) *data_bytes = data_words * kWord;
   return table + (data_at + kNumberWord) * kWord;
 }
 
@@ -57,6 +58,12 @@ void SetNumber(std::string* message, uint64_t number) {
   for (size_t i = 0; i < sizeof number; ++i) {
     (*message)[*at + i] = static_cast<char>(number >> 8 * i);
   }
+}
+
+std::string_view RootDataOf(std::string_view message) {
+  size_t bytes = 0;
+  const auto at = OffsetOf(message, &bytes);
+  return at ? message.substr(*at - kNumberWord * kWord, bytes) : std::string_view();
 }
 
 RequestFate FateOf(std::string_view request) {

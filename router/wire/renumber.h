@@ -15,6 +15,8 @@ namespace homeport::router {
 std::optional<uint64_t> NumberOf(std::string_view message);
 // REQUIRES: NumberOf(*message).
 void SetNumber(std::string* message, uint64_t number);
+// Returns the part of `message` that is its root's data section, or nothing if it has no number.
+std::string_view RootDataOf(std::string_view message);
 // What a gateway does with a Request.
 enum class RequestFate : uint8_t {
   kAnswered,

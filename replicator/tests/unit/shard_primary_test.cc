@@ -38,6 +38,18 @@ size_t InboxSize(const ShardBench& bench, Uin user) {
   return page.ok() ? page->messages.size() : 0;
 }
 
+TEST(ShardPrimaryTest, DoesNotEvaluateACommandWhoseCallerHasGivenUp) {
+  ShardBench bench;
+  bench.StartReady();
+  const Uin user = NewUser(bench, "alice");
+  const Ticket late = bench.Execute(Note(user, 1), bench.now + milliseconds(1));
+  bench.Execute(Note(user, 2), bench.now + milliseconds(9));
+  bench.Pass(milliseconds(5));
+  bench.Commit();
+  EXPECT_EQ(bench.ResultOf(late)->status.code(), Code::kOverloaded);
+  EXPECT_EQ(InboxSize(bench, user), 1U);
+}
+
 // ---- taking over
 
 TEST(ShardPrimaryTest, RefusesCommandsUntilItServes) {

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "router/overload/load_fields.h"
 #include "router/tests/three_regions.h"
 
 namespace homeport::router {
@@ -20,6 +21,11 @@ class UpstreamTest : public testing::Test {
     UpstreamOutput ticked;
     upstream.Tick(At(ms), &ticked);
     return ticked;
+  }
+  // Returns a request that was first sent at time 0, as it is sent again later.
+  static std::vector<std::string> ResentAt(int64_t ms, std::string request) {
+    SetDeadline(At(ms), DeadlineOf(At(0), request), &request);
+    return {request};
   }
   static Code CodeOf(const ResponseBody& body) { return std::get<Status>(body).code(); }
 
@@ -52,8 +58,8 @@ TEST_F(UpstreamTest, SendsTheSameAgainEachSecondThenGivesUp) {
   upstream.Ask(At(0), ShowRequest{Uin(1)}, &out);
   EXPECT_EQ(upstream.NextDeadline(), At(1000));
   EXPECT_TRUE(TickAt(999).sends.empty());
-  EXPECT_EQ(TickAt(1000).sends, out.sends);
-  EXPECT_EQ(TickAt(2000).sends, out.sends);
+  EXPECT_EQ(TickAt(1000).sends, ResentAt(1000, out.sends[0]));
+  EXPECT_EQ(TickAt(2000).sends, ResentAt(2000, out.sends[0]));
   const UpstreamOutput end = TickAt(10000);
   ASSERT_EQ(end.answered.size(), 1u);
   EXPECT_EQ(CodeOf(end.answered[0].body), Code::kUnavailable);
@@ -64,7 +70,7 @@ TEST_F(UpstreamTest, SendsTheSameAgainEachSecondThenGivesUp) {
 TEST_F(UpstreamTest, AsksSeldomAgainForWhatIsHeld) {
   upstream.Ask(At(0), News(), &out);
   EXPECT_EQ(upstream.NextDeadline(), At(30000));
-  EXPECT_EQ(TickAt(30000).sends, out.sends);
+  EXPECT_EQ(TickAt(30000).sends, ResentAt(30000, out.sends[0]));
   EXPECT_TRUE(TickAt(69999).answered.empty());
   EXPECT_EQ(CodeOf(TickAt(70000).answered.at(0).body), Code::kUnavailable);
 }
@@ -76,9 +82,9 @@ TEST_F(UpstreamTest, AsksAtOnceAgainForWhatAGatewayHeldThatWasStartedAgain) {
   UpstreamOutput again;
   upstream.Reconnected(At(500), &again);
   ASSERT_EQ(again.sends.size(), 1u) << "what is answered soon is asked again soon";
-  EXPECT_EQ(again.sends[0], out.sends[1]);
+  EXPECT_EQ(again.sends, ResentAt(500, out.sends[1]));
   EXPECT_TRUE(TickAt(30499).sends.empty()) << "the other one is given up by now";
-  EXPECT_EQ(TickAt(30500).sends, again.sends);
+  EXPECT_EQ(TickAt(30500).sends, ResentAt(30500, out.sends[1]));
 }
 
 TEST_F(UpstreamTest, ACancelledRequestIsForgottenOnBothSides) {

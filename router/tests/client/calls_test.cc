@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "router/overload/load_fields.h"
+
 namespace homeport::router {
 namespace {
 
@@ -97,7 +99,9 @@ TEST_F(CallsTest, SendsTheSameBytesAgainUntilAnsweredAfterTwiceAsLongEachTime) {
     RunUntil(100000);
     EXPECT_EQ(now, At(s * 1000));
     const auto again = Sent();
-    EXPECT_EQ(again.bytes, first.bytes);
+    std::string with_time_left = first.bytes;
+    SetDeadline(now, DeadlineOf(At(0), first.bytes), &with_time_left);
+    EXPECT_EQ(again.bytes, with_time_left);
     EXPECT_EQ(again.region, kSh);
   }
   Answer(first, SentAnswer{MessageId(9)});

@@ -23,6 +23,7 @@ core::BufferedStoreOptions SmallBuffer() {
 
 GatewayOptions GatewayOptionsOf(const NodeSet& set) {
   GatewayOptions options;
+  options.queues_requests = true;
   options.config = set.config();
   options.region = set.config().regions[set.region()].name;
   return options;
@@ -94,6 +95,8 @@ void SimNode::Turn() {
   if (replicator::IsDue(node_.NextDeadline(), now)) Step(replicator::RegionTick{});
   if (replicator::IsDue(gateway_.NextDeadline(), now)) gateway_.Tick(now, &gateway_output_);
   do {
+    while (gateway_.StartNext(now, &gateway_output_)) {
+    }
     for (replicator::Execute& command : std::exchange(gateway_output_.commands, {})) {
       Step(std::move(command));
     }

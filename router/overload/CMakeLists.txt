@@ -1,0 +1,1 @@
+homeport_folder(USES router/wire)
