@@ -1,1 +1,1 @@
-homeport_folder(COLD USES bench cli/local)
+homeport_folder(COLD USES bench/crowd cli/local)

@@ -521,6 +521,7 @@ void AddBenchEcho(CommandLine& line, flags::App* noun) {
 
 void AddBench(CommandLine& line) {
   flags::App* noun = line.AddNoun("bench", "Run benchmarks (see bench/README.md)");
+  AddCrowdBench(line, noun);
   AddQueueBench(line, noun);
   AddMessagesBench(line, noun);
   AddSyncBench(line, noun);

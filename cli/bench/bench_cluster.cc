@@ -45,6 +45,14 @@ void ActAsService(const ClusterConfig& config) {
   core::SetProcessSecurity(std::move(security));
 }
 
+Result<ClusterConfig> StartWith(UpOptions up, std::unique_ptr<TemporaryCluster>* temporary) {
+  up.make.user_rate = 1'000'000;  // The limit is checked, but is never reached.
+  up.processes = true;
+  ASSIGN_OR_RETURN(*temporary, TemporaryCluster::Start(up));
+  ActAsService((*temporary)->config());
+  return (*temporary)->config();
+}
+
 Result<ClusterConfig> StartTemporary(bool wan, bool secure,
                                      std::unique_ptr<TemporaryCluster>* temporary) {
   Say(fmt::format(
@@ -53,12 +61,8 @@ Result<ClusterConfig> StartTemporary(bool wan, bool secure,
   UpOptions up;
   up.make.wan = wan;
   up.make.secure = secure;
-  up.make.user_rate = 1'000'000;  // The limit is checked, but is never reached.
   up.make.regions = {"sh", "hk"};
-  up.processes = true;
-  ASSIGN_OR_RETURN(*temporary, TemporaryCluster::Start(up));
-  ActAsService((*temporary)->config());
-  return (*temporary)->config();
+  return StartWith(std::move(up), temporary);
 }
 
 }  // namespace
@@ -75,6 +79,17 @@ Result<ClusterConfig> SecureClusterToMeasure(const Globals& globals, bool wan,
                                              std::unique_ptr<TemporaryCluster>* temporary) {
   if (globals.data.empty() && globals.config.empty()) return StartTemporary(wan, true, temporary);
   return Status::BadRequest("--secure is for a temporary cluster; leave out --data and --config");
+}
+
+Result<ClusterConfig> StartRegionToMeasure(bool secure, uint16_t nodes,
+                                           std::unique_ptr<TemporaryCluster>* temporary) {
+  Say("neither --data nor --config was given, so this runs on a temporary cluster of one region");
+  UpOptions up;
+  up.make.regions = {"sh"};
+  up.make.secure = secure;
+  up.make.nodes = nodes;
+  up.make.api_rate = 0;
+  return StartWith(std::move(up), temporary);
 }
 
 Status AwaitSettled(const ClusterConfig& config) {

@@ -16,6 +16,10 @@ Result<ClusterConfig> ClusterToMeasure(const Globals& globals, bool wan,
 Result<ClusterConfig> SecureClusterToMeasure(const Globals& globals, bool wan,
                                              std::unique_ptr<TemporaryCluster>* temporary);
 
+// Starts a temporary cluster of one region without rate limits.
+Result<ClusterConfig> StartRegionToMeasure(bool secure, uint16_t nodes,
+                                           std::unique_ptr<TemporaryCluster>* temporary);
+
 // Until no region has anything left to replay or to compact. kUnavailable after half an hour.
 Status AwaitSettled(const ClusterConfig& config);
 

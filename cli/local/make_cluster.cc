@@ -156,6 +156,7 @@ ClusterConfig ConfigFor(const MakeClusterOptions& options, int* next_port) {
   ClusterConfig config;
   config.file = options.data + '/' + kConfigName;
   GiveNewIdentity(&config);
+  config.api_rate = options.api_rate;
   config.shards = options.shards;
   config.data = options.data;
   config.segment_bytes = kSegmentBytes;

@@ -26,6 +26,7 @@ struct MakeClusterOptions {
   core::Placement placement = core::Placement::kSpread;
   bool secure = false;  // It requires TLS and tokens, and gets a CA and a key for tokens.
   uint32_t user_rate = core::AuthConfig().user_rate;  // Only if it is secure.
+  uint32_t api_rate = core::ClusterConfig().api_rate;
 };
 
 // In a cluster's directory: what its WAN box is told. There is one if and only if this file is.

@@ -1,0 +1,1 @@
+homeport_folder(USES bench)
