@@ -17,6 +17,7 @@
 #include "cli/common/output.h"
 #include "cli/common/verbs.h"
 #include "cli/coordinator.h"
+#include "cli/daemon_heap.h"
 #include "cli/daemon_notify.h"
 #include "cli/daemon_region.h"
 #include "cli/daemon_security.h"
@@ -468,6 +469,7 @@ int Run(int argc, char** argv) {
 }  // namespace homeport::cli
 
 int main(int argc, char** argv) {
+  homeport::cli::UseHugePages();
   try {
     return homeport::cli::Run(argc, argv);
   } catch (const std::exception& error) {

@@ -27,7 +27,8 @@
 namespace homeport::core {
 namespace {
 
-constexpr double kBloomBitsPerKey = 10;
+// A message looks for three absent rows in about ten files, and each false positive reads a block.
+constexpr double kBloomBitsPerKey = 14;
 // Most rows that are looked up before they are put are new: a filter spares the search for them.
 constexpr double kMemtableBloomShare = 0.05;
 // Shard and table. Rows come sorted, so each is looked for from where the last of them was put.

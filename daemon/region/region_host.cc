@@ -67,11 +67,9 @@ bool IsReadAgain(std::string_view key) {
   return table != core::Table::kRemembered && !core::IsIntentKey(key);
 }
 
-// Each message looks for a block of its sender, and an account that has never changed has no
-// counters. The evaluator caches those itself.
+// Each message looks for a block of its sender among the contacts of its recipient.
 bool IsMostlyAbsent(std::string_view key) {
-  return core::TableOf(key) == core::Table::kContact ||
-         core::TableOf(key) == core::Table::kCounters;
+  return core::TableOf(key) == core::Table::kContact;
 }
 
 // Each message's id is looked for at both homes, and a client counts its ids up from somewhere.
