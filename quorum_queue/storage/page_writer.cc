@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,8 +15,9 @@
 namespace homeport::quorum_queue {
 namespace {
 
-// Large enough that a batch is one write, mostly; small enough to stay in the processor's cache.
-constexpr uint64_t kBufferBytes = 1 << 20;
+// One huge page. A full batch is then one write from contiguous memory, which a disk takes much
+// faster than hundreds of scattered pages.
+constexpr uint64_t kBufferBytes = 2 << 20;
 
 }  // namespace
 
@@ -54,8 +56,10 @@ bool WritePages(int fd, const char* bytes, uint64_t size, uint64_t offset) {
 }
 
 PageBuffer MakePageBuffer(uint64_t size) {
-  PageBuffer buffer(static_cast<char*>(std::aligned_alloc(kPageBytes, size)));
+  const bool is_huge = size == kBufferBytes;
+  PageBuffer buffer(static_cast<char*>(std::aligned_alloc(is_huge ? size : kPageBytes, size)));
   CHECK(buffer != nullptr, "out of memory", size);
+  if (is_huge) ::madvise(buffer.get(), size, MADV_HUGEPAGE);  // Small pages work, too.
   std::memset(buffer.get(), 0, size);
   return buffer;
 }

@@ -20,7 +20,7 @@ namespace {
 using core::Result;
 using core::Status;
 
-constexpr uint64_t kZeroBytes = 1 << 20;
+constexpr uint64_t kZeroBytes = 2 << 20;
 // After so many bytes there is a pause, so that a foreground fdatasync finds a short queue at the
 // disk.
 constexpr uint64_t kStepBytes = 4 << 20;
