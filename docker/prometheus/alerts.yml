@@ -248,6 +248,20 @@ groups:
             docs/operations.md#a-directory-was-restored-from-a-backup.
           runbook_url:
             file:///usr/share/doc/homeport/docs/operations.md#a-directory-was-restored-from-a-backup
+      # Near its capacity a region sheds on and off, so a pause must not reset the alert.
+      - alert: SheddingLoad
+        expr: avg_over_time(homeport_region_shedding[5m]) > 0.5
+        for: 5m
+        annotations:
+          summary: >-
+            The process at {{ $labels.instance }} keeps shedding requests in region
+            {{ $labels.region }}.
+          description: >-
+            Pause imports and other batch jobs, and run `homeport status` to find lost capacity.
+            If the load lasts, move users to another region. Do not restart the region or fail
+            it over, because it is serving what it can. See
+            docs/operations.md#a-region-is-overloaded.
+          runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-region-is-overloaded
   # Only a cluster with TLS or [auth] exports the metrics that these rules read.
   - name: security
     rules:

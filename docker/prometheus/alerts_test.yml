@@ -464,6 +464,32 @@ tests:
                 docs/operations.md#a-directory-was-restored-from-a-backup.
       - {alertname: ReplicaWaits, eval_time: 3m, exp_alerts: []}
 
+  - name: SheddingLoad
+    interval: 1m
+    input_series:
+      # sh sheds from 5m to 16m, with a pause at 10m. hk has only a burst, and must stay quiet.
+      - series: homeport_region_shedding{region="sh", instance="10.77.1.11:7101"}
+        values: 0x4 1x4 0 1x4 0x5
+      - series: homeport_region_shedding{region="hk", instance="10.77.2.11:7101"}
+        values: 0x6 1x1 0x12
+    alert_rule_test:
+      - {alertname: SheddingLoad, eval_time: 11m, exp_alerts: []}
+      - alertname: SheddingLoad
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: {region: sh, instance: "10.77.1.11:7101"}
+            exp_annotations:
+              summary: >-
+                The process at 10.77.1.11:7101 keeps shedding requests in region
+                sh.
+              description: >-
+                Pause imports and other batch jobs, and run `homeport status` to find lost capacity.
+                If the load lasts, move users to another region. Do not restart the region or fail
+                it over, because it is serving what it can. See
+                docs/operations.md#a-region-is-overloaded.
+              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-region-is-overloaded
+      - {alertname: SheddingLoad, eval_time: 19m, exp_alerts: []}
+
   - name: HomeportCertificateExpiresSoon
     interval: 1m
     input_series:
