@@ -22,6 +22,7 @@ homeport_e2e_test(cli cli_test.py ${alone_if_sanitized} SECONDS 20)
 if(NOT HOMEPORT_SANITIZE)  # A sanitizer must be loaded first, and so must libfaketime.
   homeport_e2e_test(clock clock_test.py SECONDS 20)
 endif()
+homeport_e2e_test(crowd crowd_test.py SECONDS 12 TIMEOUT 600)
 homeport_e2e_test(directories_copies directories_test.py SECONDS 15 ARGS copies)
 homeport_e2e_test(false_success false_success_test.py SECONDS 10 ARGS requests signals)
 homeport_e2e_test(follow follow_test.py SECONDS 5)
@@ -47,6 +48,7 @@ homeport_e2e_test(operators operators_test.py SECONDS 20
   ARGS viewers bodies audit_over_http failover_by_token failover_without_provider)
 homeport_e2e_test(outage_peers outage_test.py SECONDS 35
   ARGS no_quorum lost_lease dead_replica dead_coordinator restart)
+homeport_e2e_test(overload overload_test.py ${alone_if_sanitized} SECONDS 13 TIMEOUT 900)
 homeport_e2e_test(queue_alone queue_alone_test.py SECONDS 5)
 homeport_e2e_test(region_add region_add_test.py SECONDS 25 TIMEOUT 900)
 homeport_e2e_test(saved_files saved_files_test.py SECONDS 20)
@@ -92,6 +94,7 @@ homeport_e2e_test(operators_roles operators_test.py SLOW SECONDS 30 TIMEOUT 600
   ARGS operators processes audit exposure)
 homeport_e2e_test(outage_local outage_test.py SLOW SECONDS 40
   ARGS full_store failing_store stuck_loop standalone_gateway)
+homeport_e2e_test(overload_nodes overload_test.py SLOW ALONE SECONDS 25 TIMEOUT 900 ARGS nodes)
 homeport_e2e_test(replace replace_test.py SLOW SECONDS 40 TIMEOUT 900)
 homeport_e2e_test(return return_test.py SLOW SECONDS 100 TIMEOUT 600)
 foreach(story tls secret)

@@ -1,0 +1,215 @@
+"""Request deadlines, load shedding and their configuration. See docs/overload.md."""
+
+import contextlib
+import itertools
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import time
+import urllib.request
+
+import api
+import api_cluster
+import cluster as c
+from node_cluster import BAD_REQUEST, NodeCluster
+from secure_cluster import run_stories
+
+TIMEOUT_HEADER = "Homeport-Timeout-Ms"
+message_ids = itertools.count(1)
+
+
+def metric(addresses, name):
+    """Returns the sum of homeport_region_`name` over these monitoring ports."""
+    values = []
+    for address in addresses:
+        with urllib.request.urlopen(f"http://{address}/metrics", timeout=60) as page:
+            values += [float(line.split()[-1]) for line in page.read().decode().splitlines()
+                       if line.startswith(f"homeport_region_{name}{{")]
+    return sum(values)
+
+
+def message(sender, receiver, text):
+    return {"from": sender, "to": receiver, "text": text,
+            "client_message_id": str(next(message_ids))}
+
+
+def texts_of(cluster, user):
+    return [body.decode() for _, body in cluster.inbox(user)[0]]
+
+
+def bad_keys():
+    with c.Cluster(up=False) as cluster:
+        cluster.run("init", "--regions", "sh")
+        config = pathlib.Path(cluster.data, "cluster.toml")
+        good = config.read_text()
+        for key, values in (("overload_control", ('"off"', 0)), ("api_threads", (-1, 65, 1.5)),
+                            ("memory_bytes", (4096, '"2 GiB"', 1 << 41))):
+            for value in values:
+                config.write_text(f"{key} = {value}\n{good}")
+                cluster.refused(BAD_REQUEST, key, "status")
+            done = subprocess.run([cluster.bin + "d", "--config", config, "--region", "sh"],
+                                  capture_output=True, text=True, timeout=60)
+            c.check(done.returncode > 0 and key in done.stderr, done)
+
+
+def check_bad_timeouts(address, send):
+    client, stream = api.Api(address), api.WebSocket(address)
+    for value in (0, -1, 1.5, 3600001, 1 << 32, "5s", True, None):
+        status, problem = client.request("POST", "/v1/send", send, {TIMEOUT_HEADER: str(value)})
+        c.check(status == 400 and TIMEOUT_HEADER in problem["detail"], (value, problem))
+        stream.send({"id": 1, "timeout_ms": value, "send": send})
+        problem = stream.receive()["error"]
+        c.check(problem["status"] == 400 and "timeout_ms" in problem["detail"], (value, problem))
+    c.check(client.request("GET", "/v1/hello", None, {TIMEOUT_HEADER: "3600000"})[0] == 200,
+            "the largest timeout is accepted over HTTP")
+    stream.send({"id": 2, "timeout_ms": 3600000, "hello": {}})
+    c.check("hello" in stream.receive(), "the largest timeout is accepted on a WebSocket")
+
+
+@contextlib.contextmanager
+def replicas_stopped(cluster):
+    pids = [process["pid"] for process in cluster.processes() if process["role"] == "replica"]
+    c.check(len(pids) == 3 and min(pids) > 0, pids)
+    try:
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+        yield
+    finally:
+        for pid in pids:
+            os.kill(pid, signal.SIGCONT)
+
+
+def let_sends_expire(address, sender, receiver):
+    timeout_ms = 200
+    client, stream = api.Api(address), api.WebSocket(address)
+    stream.send({"id": 1, "timeout_ms": timeout_ms, "send": message(sender, receiver, "WebSocket")})
+    response = client.request("POST", "/v1/send", message(sender, receiver, "HTTP"),
+                              {TIMEOUT_HEADER: timeout_ms})[1]
+    for problem in (response, stream.receive()["error"]):
+        c.check(problem.get("status") in (429, 503), problem)
+    # The region counts a timeout from the request's arrival, which is before these reads return.
+    client.must("POST", "/v1/sync", {"user": receiver})
+    c.check("sync" in stream.ask("sync", {"user": receiver}, 2), "reads need no replica")
+    expired_at = time.monotonic() + timeout_ms / 1000
+    c.wait_for("the timeouts pass in the region", lambda: time.monotonic() > expired_at)
+
+
+def deadlines():
+    with api_cluster.running("sh", options=("--processes",)) as cluster:
+        address = api_cluster.of(cluster, "api", "sh")
+        monitors = [api_cluster.http_of(cluster, "sh")]
+        alice, bob = (api.create(address, "user", name) for name in ("alice", "bob"))
+        check_bad_timeouts(address, message(alice, bob, "bad timeout"))
+        patient = api.WebSocket(address)
+        c.wait_for("the region is idle", lambda: metric(monitors, "commands_waiting") == 0)
+        with replicas_stopped(cluster):
+            patient.send({"id": 1, "timeout_ms": 60000, "send": message(alice, bob, "first")})
+            c.wait_for("the first send has started", lambda: metric(monitors, "commands_waiting"))
+            let_sends_expire(address, alice, bob)
+        patient.receive()
+        last = message(alice, bob, "last")
+        c.wait_for("writes resume", lambda: api.Api(address).post("/v1/send", last)[0] == 200)
+        c.wait_for("the last message arrives", lambda: "last" in texts_of(cluster, "bob"))
+        c.check(texts_of(cluster, "bob") == ["first", "last"], texts_of(cluster, "bob"))
+
+
+class Observer:
+    """Uses a region during a flood, and records which signs of overload it has yet to see."""
+
+    def __init__(self, cluster, address, monitors):
+        self.cluster, self.address, self.monitors = cluster, address, monitors
+        self.senders = [api.create(address, "user", f"sender{n}") for n in range(8)]
+        self.receiver = api.create(address, "user", "receiver")
+        self.unseen = {"shedding", "HTTP refusal", "benchmark refusal"}
+        self.acknowledged, self.refused = set(), set()
+
+    def poll(self):
+        if not metric(self.monitors, "shedding"):
+            return
+        for sender in self.senders:
+            if "HTTP refusal" in self.unseen:
+                self.send(sender)
+        if "shedding" in self.unseen:
+            self.unseen.remove("shedding")
+            self.cluster.run("status")
+
+    def send(self, sender):
+        client, text = api.Api(self.address), str(next(message_ids))
+        status, response = client.post("/v1/send", message(sender, self.receiver, text))
+        c.check(status in (200, 429, 503), response)
+        if status == 200:
+            self.acknowledged.add(text)
+        if status == 429:
+            self.refused.add(text)
+        if "shed_class" in response:
+            c.check((status, response["title"], response["shed_class"])
+                    == (429, "OVERLOADED", "send") and response["retry_after_ms"] > 0, response)
+            self.unseen.remove("HTTP refusal")
+
+    def check_recovery(self):
+        c.wait_for("shedding ends", lambda: metric(self.monitors, "shedding") == 0)
+        for sender in self.senders:
+            text = f"after the flood, from {sender}"
+            send = message(sender, self.receiver, text)
+            c.wait_for(text, lambda: api.Api(self.address).post("/v1/send", send)[0] == 200)
+            self.acknowledged.add(text)
+        c.wait_for("the acknowledged messages arrive",
+                   lambda: self.acknowledged <= set(texts_of(self.cluster, "receiver")))
+        c.check(self.refused.isdisjoint(texts_of(self.cluster, "receiver")),
+                "a refused message never arrives")
+
+
+def flood(cluster, seconds, meanwhile):
+    """Runs a verified open loop as fast as the generator can go, and returns its figures."""
+    root = pathlib.Path(cluster.root)
+    bench = cluster.start(
+        "bench", "crowd", "--verify", "--users", 500, "--crowd", root / "crowd.txt", "--skew", 0,
+        "--rate", 1_000_000, "--sync-share", 0, "--group-share", 0, "--warmup", 0,
+        "--seconds", seconds, "--output", "json")
+
+    def has_ended():
+        meanwhile()
+        return bench.poll() is not None
+
+    try:
+        c.wait_for("the benchmark ends", has_ended, 300)
+    finally:
+        bench.kill()
+        bench.wait()
+    said = (root / "bench.err").read_text()
+    c.check(bench.returncode == 0 and "verified" in said, said)
+    return json.loads((root / "bench.out").read_text())["send"]
+
+
+def check_overload(cluster, address, monitors):
+    observer = Observer(cluster, address, monitors)
+    for seconds in (3, 8, 20):  # On a slow machine, a short flood may end before it is observed.
+        sends = flood(cluster, seconds, observer.poll)
+        if sends["refused"] > 0 and sends["acknowledged"] > 0:
+            observer.unseen.discard("benchmark refusal")
+        print(f"a flood of {seconds} s: {sends}; not seen: {sorted(observer.unseen)}", flush=True)
+        if not observer.unseen:
+            break
+    c.check(not observer.unseen, f"never seen: {observer.unseen}")
+    observer.check_recovery()
+
+
+def daemon():
+    with api_cluster.running("sh") as cluster:
+        check_overload(cluster, api_cluster.of(cluster, "api", "sh"),
+                       [api_cluster.http_of(cluster, "sh")])
+
+
+def nodes():
+    with NodeCluster(regions="sh") as cluster:
+        cluster.up()
+        cluster.await_whole()
+        tables = cluster.region("sh")["node"]
+        check_overload(cluster, tables[0]["api"], [node["http"] for node in tables])
+
+
+run_stories(sys.argv[1:] or ("bad_keys", "deadlines", "daemon"),
+            (bad_keys, deadlines, daemon, nodes))
