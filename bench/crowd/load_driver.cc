@@ -85,7 +85,8 @@ void LoadDriver::Start(Instant due) {
   if (operation.kind == OperationKind::kSync) {
     return transport_->Start(operation, people_.sync_tokens[operation.user / people_.online_every]);
   }
-  body_.assign(noise_, random_() % kNoiseBytes, options_.body_bytes);
+  noise_at_ = (noise_at_ + options_.body_bytes) % kNoiseBytes;
+  body_.assign(noise_, noise_at_, options_.body_bytes);
   if (ledger_ != nullptr) Ledger::Mark(operation.id, &body_);
   transport_->Start(operation, body_);
 }

@@ -34,7 +34,8 @@ class LoadDriver {
   const Role role_;
   std::unique_ptr<Transport> transport_;
   std::mt19937_64 random_;
-  std::string noise_;  // Each body is a random part of it.
+  std::string noise_;  // Each body is the next part of it.
+  size_t noise_at_ = 0;
   std::string body_;
   std::deque<uint32_t> receivers_;  // Online users to whom messages were sent, oldest first.
   size_t in_flight_ = 0;
