@@ -238,7 +238,10 @@ void NodeHost::StepNode(Instant now, replicator::NodeEvent event) {
 // A pause can begin anywhere in an iteration, so this reads the clock itself.
 void NodeHost::NoticeStandstill() {
   const Instant now = core::SteadyNow();
-  if (awake_at_ && now - *awake_at_ > kStoodStillAfter) dispatcher_.StoodStill(now, &dispatched_);
+  if (awake_at_ && now - *awake_at_ > kStoodStillAfter) {
+    dispatcher_.StoodStill(now, &dispatched_);
+    gateway_.StoodStill(now);
+  }
   awake_at_ = now;
 }
 

@@ -154,7 +154,9 @@ void Forwarder::Send(Instant now, uint64_t number, const RequestBody& body, cons
 
 void Forwarder::SendOn(Instant now, uint64_t number, ForwarderOutput* out) {
   Request& request = requests_.at(number);
+  const core::Duration wait = WaitOf(request.body);
   ShortenWait(request.waits_until - now, &request.body);
+  if (request.deadline != Instant::max()) request.deadline += wait - WaitOf(request.body);
   Send(now, number, request.body, {request.token, request.address, request.deadline}, out);
 }
 
@@ -165,6 +167,7 @@ void Forwarder::Take(Instant now, Incarnation region, UpstreamOutput from, Forwa
     const uint64_t number = asked.at(answer.number);
     asked.erase(answer.number);
     if (const Status* moved = MovedOf(answer.body)) {
+      requests_.at(number).may_have_run |= answer.may_have_run;
       Follow(now, number, *moved, out);
     } else {
       Finish(number, std::move(answer.body), out);
@@ -195,7 +198,12 @@ void Forwarder::Follow(Instant now, uint64_t number, const Status& moved, Forwar
 }
 
 void Forwarder::Finish(uint64_t number, ResponseBody body, ForwarderOutput* out) {
-  const Incarnation at = requests_.at(number).at;
+  const Request& request = requests_.at(number);
+  const auto* error = std::get_if<Status>(&body);
+  if (request.may_have_run && error != nullptr && error->code() == core::Code::kOverloaded) {
+    body = OverloadedAfterResend();
+  }
+  const Incarnation at = request.at;
   const bool is_forwarded = IsRemote(at) && MovedOf(body) == nullptr;
   if (options_.is_edge && MovedOf(body) != nullptr) {
     body = Status::Unavailable("this edge cannot reach the home region; try again");

@@ -83,6 +83,7 @@ class Forwarder {
     std::string address;
     core::Instant waits_until;
     core::Instant deadline;
+    bool may_have_run = false;
     uint32_t hops_left = 0;
     core::MastershipEpoch known;  // the highest that was told
     core::Incarnation at;

@@ -94,11 +94,12 @@ void Upstream::Receive(std::string_view bytes, UpstreamOutput* out) {
   if (at == asked_.end()) return;  // late, or cancelled
   const Asked& asked = at->second;
   early_refusal_.Learn(now_, asked.priority, bytes, std::get_if<Status>(&response->body));
-  if (asked.was_resent && asked.priority.is_command && IsOverloadedResponse(bytes)) {
+  const bool may_have_run = asked.was_resent && asked.priority.is_command;
+  if (may_have_run && IsOverloadedResponse(bytes)) {
     response->body = OverloadedAfterResend();
   }
   Forget(at);
-  out->answered.push_back({response->number, std::move(response->body)});
+  out->answered.push_back({response->number, std::move(response->body), may_have_run});
 }
 
 void Upstream::Reconnected(Instant now, UpstreamOutput* out, bool is_rerouted) {

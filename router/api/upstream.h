@@ -41,6 +41,7 @@ struct UpstreamOutput {
   struct Answered {
     uint64_t number = 0;
     ResponseBody body;
+    bool may_have_run = false;  // It is a command that was sent more than once.
   };
   std::vector<std::string> sends;
   std::vector<Answered> answered;

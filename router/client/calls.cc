@@ -182,8 +182,8 @@ CallId Calls::Start(Instant now, Route route, RequestBody body, Instant deadline
   const Priority priority = PriorityOf(body, *token_, options_.is_bulk);
   const bool is_shed = loads_[target].refusal.Refuses(now, priority).has_value();
   if (is_shed && deadline <= now + kRetryShedAfter) {
-    out->finished.push_back({CallId(next_call_++), ShedError(priority.request_class)});
-    return out->finished.back().call;
+    refused_at_ = now;
+    return refused_.emplace_back(CallId(next_call_++), priority.request_class).first;
   }
   const uint64_t number = next_number_++;
   Call& call = calls_[number];
@@ -457,6 +457,8 @@ void Calls::Finish(CallMap::iterator at, Result<ResponseBody> answer, CallsOutpu
 }
 
 void Calls::Tick(Instant now, CallsOutput* out) {
+  for (const auto& [call, of] : refused_) out->finished.push_back({call, ShedError(of)});
+  refused_.clear();
   if (!lost_.empty() && !calls_.empty()) AskWhetherDead(now, *lost_.begin(), out);
   while (!timers_.empty() && timers_.begin()->first <= now) {
     const auto at = calls_.find(timers_.begin()->second);
@@ -486,6 +488,7 @@ void Calls::Tick(Instant now, CallsOutput* out) {
 }
 
 std::optional<Instant> Calls::NextDeadline() const {
+  if (!refused_.empty()) return refused_at_ + std::chrono::milliseconds(1);
   if (timers_.empty()) return std::nullopt;
   const Instant next = timers_.begin()->first;
   return lost_.empty() ? next : std::min(next, ask_others_at_);

@@ -148,7 +148,7 @@ class Calls {
   std::optional<core::Instant> NextDeadline() const;
 
   bool IsBlocked(core::Incarnation region) const;  // or dead
-  size_t in_flight() const { return calls_.size(); }
+  size_t in_flight() const { return calls_.size() + refused_.size(); }
   const CallsStats& stats() const { return stats_; }
 
   // Calls that start from now on carry this token, also when they are sent again.
@@ -231,6 +231,10 @@ class Calls {
     RetryBudget retries;
   };
   std::map<core::Incarnation, Load> loads_;
+  // Calls that were refused in Start. Tick finishes them, so that a callback that starts another
+  // call does not keep the client from reading responses.
+  std::vector<std::pair<CallId, RequestClass>> refused_;
+  core::Instant refused_at_;
   CallsStats stats_;
   std::shared_ptr<const std::string> token_ = std::make_shared<const std::string>();
 };

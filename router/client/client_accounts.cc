@@ -41,6 +41,13 @@ std::string NameOfOnce(const NewAccount& account) {
                      XXH3_64bits(all.data(), all.size()));
 }
 
+// kOverloaded promises that nothing has happened, which is untrue after a creation's first write.
+Status AfterFirstWrite(const Status& status) {
+  if (status.code() != core::Code::kOverloaded) return status;
+  return Status::Unavailable("the creation has begun, so repeat it to finish it: " +
+                             status.message());
+}
+
 }  // namespace
 
 struct ClientImpl::Creation {
@@ -53,20 +60,22 @@ struct ClientImpl::Creation {
   bool is_own = true;
   Uin other = {};            // that the name is bound to
   WrittenAnswer claim = {};  // of the handle
+  bool has_written = false;
 };
 
 template <class Answer>
 void ClientImpl::Next(const CreationPtr& creation, const Route& route, RequestBody body,
                       void (ClientImpl::*then)(const CreationPtr&, const Answer&)) {
-  Start<Answer>(route, std::move(body), creation->deadline,
-                [this, creation, then](const Result<Answer>& answer) {
-                  if (answer.ok()) return (this->*then)(creation, *answer);
-                  // The region may be closed by now: before another name is bound to an id that is
-                  // held of it, it is asked. Not erased: an answer under way refers to it.
-                  const auto held = held_ids_.find(creation->home.incarnation);
-                  if (held != held_ids_.end()) held->second.created_at = Now() - 2 * kOpenFor;
-                  creation->done(answer.status());
-                });
+  Start<Answer>(
+      route, std::move(body), creation->deadline,
+      [this, creation, then](const Result<Answer>& answer) {
+        if (answer.ok()) return (this->*then)(creation, *answer);
+        // The region may be closed by now: before another name is bound to an id that is
+        // held of it, it is asked. Not erased: an answer under way refers to it.
+        const auto held = held_ids_.find(creation->home.incarnation);
+        if (held != held_ids_.end()) held->second.created_at = Now() - 2 * kOpenFor;
+        creation->done(creation->has_written ? AfterFirstWrite(answer.status()) : answer.status());
+      });
 }
 
 Incarnation ClientImpl::NamePartition(const std::string& name) const {
@@ -200,6 +209,7 @@ void ClientImpl::ReserveHandle(const CreationPtr& creation) {
 
 void ClientImpl::OnHandleReserved(const CreationPtr& creation, const WrittenAnswer& claim) {
   creation->claim = claim;
+  creation->has_written = true;
   ClaimName(creation);
 }
 
@@ -211,6 +221,7 @@ void ClientImpl::ClaimName(const CreationPtr& creation) {
 
 void ClientImpl::OnNameBound(const CreationPtr& creation, const UinAnswer& bound) {
   if (bound.uin != creation->uin) return LookAtOther(creation, bound.uin);
+  creation->has_written = true;
   const NewAccount& wanted = creation->wanted;
   RequestBody create = core::CreateAccount{creation->uin, wanted.kind, wanted.name};
   if (wanted.owner != Uin()) {
@@ -278,7 +289,7 @@ void ClientImpl::OnCreated(const CreationPtr& creation, const ChangedAnswer& cre
 
 Status ClientImpl::WithoutHandle(const Creation& creation, const Status& why) {
   const NewAccount& made = creation.wanted;
-  Status status(why.code(),
+  Status status(AfterFirstWrite(why).code(),
                 fmt::format("{} {} exists, but without the name {}: {}", Noun(made.kind),
                             Quoted(made.name), Quoted(made.handle), why.message()));
   status.set_detail(why.detail());

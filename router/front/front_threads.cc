@@ -194,12 +194,13 @@ class FrontThreads final : public HttpFront {
 
 }  // namespace
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is released.
+// NOLINTBEGIN(performance-unnecessary-value-param): the signature is released.
 core::Result<std::unique_ptr<HttpFront>> HttpFront::Start(core::Context& context,
                                                           HttpFrontOptions options) {
   auto front = std::make_unique<FrontThreads>();
   RETURN_IF_ERROR(front->Begin(context, options));
   return std::unique_ptr<HttpFront>(std::move(front));
 }
+// NOLINTEND(performance-unnecessary-value-param)
 
 }  // namespace homeport::router

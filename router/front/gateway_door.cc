@@ -73,7 +73,7 @@ void GatewayDoor::OnAnswer(std::string bytes, DoorOutput* out) {
   if (at == asked_.end()) return;  // forgotten meanwhile, or repeated
   ++stats_.answers;
   const auto [peer, origin_number] = at->second.origin;
-  if (at->second.was_rerouted && IsOverloadedResponse(bytes)) {
+  if (at->second.may_have_run && IsOverloadedResponse(bytes)) {
     bytes = EncodeResponse(origin_number, OverloadedAfterResend());
   }
   Forget(at);
@@ -105,7 +105,7 @@ void GatewayDoor::Rerouted(DoorOutput* out, Instant now) {
       Forget(asked_.find(number));
       continue;
     }
-    asked.was_rerouted = true;
+    asked.may_have_run = PriorityOf(DecodeRequest(asked.bytes).body).is_command;
     SetDeadline(now, asked.deadline, &asked.bytes);
     out->requests.push_back(asked.bytes);
   }

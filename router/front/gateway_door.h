@@ -83,7 +83,7 @@ class GatewayDoor {
     core::Instant forget_at;
     std::string bytes;  // With `keeps_requests`.
     core::Instant deadline;
-    bool was_rerouted = false;
+    bool may_have_run = false;  // It is a command that has gone to two nodes.
   };
 
   using AskedMap = std::unordered_map<uint64_t, Asked>;  // by upstream number; never iterated

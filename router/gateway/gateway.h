@@ -174,6 +174,8 @@ class Gateway {
   // Starts the next queued request, after refusing those before it that have waited too long.
   // Returns false if there is nothing to do now. NextDeadline says when to call it again.
   bool StartNext(core::Instant now, GatewayOutput* out);
+  // As in Dispatcher: the queued commands, except messages, are refused instead of started.
+  void StoodStill(core::Instant now);
   // The transport could not take a reply: the same request is answered anew when it comes again.
   void ReplyRefused(ClientPeer peer, uint64_t number);
   void OnDone(core::Instant now, const replicator::Done& done, GatewayOutput* out);

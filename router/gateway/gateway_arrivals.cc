@@ -37,7 +37,8 @@ void Gateway::Impl::AnswerOrAwaitArrival(const Origin& origin, RequestBody reque
         Status::Overloaded(
             100, "too many requests are waiting for users that are moving here; try again"));
   }
-  arrivals.Add(*subject, {origin.peer, origin.number, deadline, std::move(request), known, lease});
+  arrivals.Add(*subject,
+               {origin.peer, origin.number, deadline, std::move(request), known, lease, start_by});
   repeats.Wait(origin);
 }
 
@@ -47,6 +48,7 @@ void Gateway::Impl::LookAtArrivals(Uin subject) {
     repeats.StopWaiting(origin);
     // The user's revocations may have arrived with the user.
     lease = held.lease;
+    start_by = held.start_by;
     if (const Status ended = CheckLease(origin, lease); !ended.ok()) {
       Reply(origin, ended);
       continue;

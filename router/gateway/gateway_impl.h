@@ -77,6 +77,7 @@ struct Gateway::Impl {
   // ---- the queue
   void QueueOrStart(ArrivedRequest&& request, std::string_view bytes);
   void Start(ArrivedRequest&& request);
+  uint64_t SenderOf(const ArrivedRequest& request, const Priority& priority) const;
   void Shed(const Origin& origin, RequestClass of);
 
   // ---- answers
@@ -217,6 +218,7 @@ struct Gateway::Impl {
   AccountIds account_ids;
   RepeatFilter repeats;
   std::optional<RequestQueue<ArrivedRequest>> queue;
+  core::Instant stalled_until = core::Instant::min();
   RepeatFilter queued_reads{0, options.config.secret};  // Those that have not been cancelled.
   boost::unordered_flat_map<uint64_t, PendingCommand> commands;  // by ticket; never walked
   std::optional<replicator::Ticket> ids_asked;                   // a block of them

@@ -10,11 +10,28 @@ namespace homeport::router {
 
 using core::Status;
 
+// A user could name many accounts and hold many tokens, so its share goes by its identity. Only a
+// service has a share for each account.
+uint64_t Gateway::Impl::SenderOf(const ArrivedRequest& request, const Priority& priority) const {
+  constexpr uint64_t kUnauthenticated = 1;
+  const std::string& token = request.decoded.token;
+  const bool has_certificate = request.caller != nullptr && request.caller->identity;
+  if (options.tokens == nullptr || (token.empty() && has_certificate)) return priority.sender;
+  const AdmissionLevel level = queue->Level();
+  const bool is_shed_anyway =
+      priority.account != core::Uin() && level.RankOf(priority) >= level.level;
+  if (is_shed_anyway) return priority.sender;
+  const auto claims = options.tokens->Verify(token);
+  if (!claims.ok()) return kUnauthenticated;
+  return (*claims)->is_user() ? sealing_key.Seal((*claims)->subject) : priority.sender;
+}
+
 void Gateway::Impl::QueueOrStart(ArrivedRequest&& request, std::string_view bytes) {
   if (!queue) return Start(std::move(request));
-  const Priority priority = PriorityOf(request.decoded.body, request.decoded.token, IsBulk(bytes));
+  Priority priority = PriorityOf(request.decoded.body, request.decoded.token, IsBulk(bytes));
   // Start checks the sender's authority first, so a client gains only an earlier refusal.
   if (priority.request_class == RequestClass::kOperator) return Start(std::move(request));
+  if (queue->is_shedding()) priority.sender = SenderOf(request, priority);
   const Origin origin = request.origin;
   if (!queue->Push(now, {std::move(request), priority, DeadlineOf(now, bytes), bytes.size()})) {
     return Shed(origin, priority.request_class);
@@ -47,6 +64,10 @@ void Gateway::Impl::Shed(const Origin& origin, RequestClass of) {
                           GatewayOutput::Reply::Kind::kNotNow, false, core::Code::kOverloaded});
 }
 
+void Gateway::StoodStill(core::Instant now) {
+  impl_->stalled_until = now;
+}
+
 bool Gateway::StartNext(core::Instant now, GatewayOutput* out) {
   constexpr int kRefusalsPerCall = 64;
   constexpr uint64_t kRetryExpiredAfterMs = 100;
@@ -71,6 +92,10 @@ bool Gateway::StartNext(core::Instant now, GatewayOutput* out) {
       ++self.stats.expired;
       self.Reply(origin, Status::Overloaded(kRetryExpiredAfterMs,
                                             "the request's timeout passed before it could start"));
+    } else if (entry->arrived_at < self.stalled_until && entry->priority.is_command &&
+               !std::holds_alternative<core::SendMessage>(entry->request.decoded.body)) {
+      self.Reply(origin,
+                 Status::Unavailable("this node stalled while the request was waiting; try again"));
     } else {
       ++self.stats.started;
       self.stats.waited += now - entry->arrived_at;

@@ -15,7 +15,7 @@ constexpr Duration kStandingBacklogAge = 1s;
 constexpr int kIntervalsToBegin = 5;
 constexpr int kIntervalsToEnd = 10;
 
-constexpr Duration kTargetWait = 15ms;
+constexpr Duration kTargetWait = 25ms;
 // As in CoDel for servers (Maurer, "Fail at scale", 2015), a queue that does not drain gets a short
 // timeout. Classes above the one that is being shed keep a long one.
 constexpr Duration kShortTimeout = 40ms;
@@ -48,6 +48,7 @@ bool AdmissionController::Admit(int rank, uint64_t sender) {
 bool AdmissionController::Drop(int rank, Duration waited) {
   if (!is_shedding_ || waited <= (rank >= shed_from_ ? kShortTimeout : kLongTimeout)) return false;
   ++interval_.dropped;
+  interval_.waited += waited;
   return true;
 }
 
@@ -67,9 +68,10 @@ bool AdmissionController::HasLastingBacklog(const QueueState& queue) {
 }
 
 void AdmissionController::EndInterval(const QueueState& queue) {
+  // A short stall drops some requests, but says nothing about the level. So only the mean counts.
+  const auto left = static_cast<int64_t>(interval_.started + interval_.dropped);
   const bool is_overloaded =
-      queue.was_full || interval_.dropped > 0 || queue.oldest > kShortTimeout ||
-      interval_.waited > kTargetWait * static_cast<int64_t>(interval_.started);
+      queue.was_full || queue.oldest > kGrowingBacklogAge || interval_.waited > kTargetWait * left;
   // The estimate falls slowly, so that one stall does not close the level.
   capacity_ = std::max(static_cast<double>(interval_.started),
                        is_overloaded ? capacity_ * kDecrease : capacity_);
@@ -79,7 +81,8 @@ void AdmissionController::EndInterval(const QueueState& queue) {
     const auto shares = static_cast<double>(std::clamp<uint64_t>(interval_.senders, 1, kSharesMax));
     share_ = static_cast<uint32_t>(std::max(capacity_ / shares, kShareMin));
     std::ranges::fill(by_sender_, 0);
-    const bool is_calm = level_ == kRanks && interval_.refused == 0 && !is_overloaded;
+    const bool is_calm =
+        level_ == kRanks && interval_.refused + interval_.dropped == 0 && !is_overloaded;
     without_refusal_ = is_calm ? without_refusal_ + 1 : 0;
     is_shedding_ = without_refusal_ < kIntervalsToEnd;
   }

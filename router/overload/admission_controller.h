@@ -48,7 +48,7 @@ class AdmissionController {
     uint64_t dropped = 0;
     uint64_t refused = 0;
     uint64_t senders = 0;
-    core::Duration waited{0};  // The sum over the started requests.
+    core::Duration waited{0};  // The sum over the started and the dropped requests.
   };
 
   bool HasLastingBacklog(const QueueState& queue);

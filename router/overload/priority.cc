@@ -36,8 +36,9 @@ struct Classifier {
     return send.to_group ? RequestClass::kGroupSend : RequestClass::kSend;
   }
   static RequestClass ClassOf(const core::MarkRead&) { return RequestClass::kSync; }
+  // The holder of a stolen token must not be able to delay its revocation.
   static RequestClass ClassOf(const core::PutRecord& put) {
-    return put.table == core::kRevocationTable ? RequestClass::kSync : RequestClass::kSend;
+    return put.table == core::kRevocationTable ? RequestClass::kOperator : RequestClass::kSend;
   }
 
   // Clients and other regions use the first three as heartbeats.
@@ -84,6 +85,7 @@ Priority PriorityOf(const RequestBody& request, std::string_view token, bool is_
   if (is_bulk && priority.request_class != RequestClass::kOperator) {
     priority.request_class = RequestClass::kBulk;
   }
+  if (priority.account == core::Uin()) return priority;
   priority.sender = XXH3_64bits_withSeed(token.data(), token.size(), priority.account.value());
   return priority;
 }

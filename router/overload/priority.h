@@ -22,8 +22,8 @@ inline constexpr int kRanks = kRequestClasses * kRanksPerClass;
 struct Priority {
   RequestClass request_class = RequestClass::kOperator;
   core::Uin account = {};  // The account whose shard serves the request, or 0 if it names none.
-  // A hash of the account and the token. Requests are ranked before they are authenticated, so
-  // without the token anybody could use up another user's share.
+  // Whose share the request counts against, or 0. PriorityOf hashes the account and the token, so
+  // that nobody can use up another user's share by naming that user.
   uint64_t sender = 0;
   bool is_command = false;
 };

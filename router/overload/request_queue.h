@@ -51,8 +51,7 @@ class RequestQueue {
       was_full_ = true;
       return false;
     }
-    if (!controller_.Admit(entry.rank,
-                           priority.account != core::Uin() ? priority.sender : arrivals_))
+    if (!controller_.Admit(entry.rank, priority.sender != 0 ? priority.sender : arrivals_))
       return false;
     bytes_ += entry.bytes;
     (priority.is_command ? commands_ : reads_).emplace_back(arrivals_, std::move(entry));

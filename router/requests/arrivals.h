@@ -30,6 +30,7 @@ class Arrivals {
     RequestBody request;
     core::MastershipEpoch known;  // by who asks
     std::optional<core::TokenLease> lease = {};
+    core::Instant start_by = core::Instant::max();  // The caller's own deadline.
   };
 
   explicit Arrivals(size_t held_max) : held_max_(held_max) {}

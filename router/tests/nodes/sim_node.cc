@@ -50,8 +50,10 @@ SimNode::SimNode(NodeSet* set, size_t zone, uint64_t process,
 
 void SimNode::Do(std::function<void()> work) {
   if (is_paused_) return waiting_.push_back(std::move(work));
-  if (turned_at_ && world_.now() - *turned_at_ > 2s)
+  if (turned_at_ && world_.now() - *turned_at_ > 2s) {
     dispatcher_.StoodStill(world_.now(), &dispatched_);
+    gateway_.StoodStill(world_.now());
+  }
   turned_at_ = world_.now();
   work();
   if (!turn_at_ || *turn_at_ > world_.now() + 500us) {

@@ -1,13 +1,15 @@
 // Deadlines, priorities and admission levels at each hop of a request.
 #include <gtest/gtest.h>
 
-#include "router/api/upstream.h"
+#include "core/messaging/values/revocation.h"
+#include "router/api/forwarder.h"
 #include "router/client/calls.h"
 #include "router/front/gateway_door.h"
 #include "router/nodes/dispatcher.h"
 #include "router/overload/command_window.h"
 #include "router/overload/load_fields.h"
-#include "router/tests/three_regions.h"
+#include "router/tests/access/fake_tokens.h"
+#include "router/tests/fake_cluster.h"
 #include "router/wire/renumber.h"
 
 namespace homeport::router {
@@ -44,6 +46,8 @@ TEST(PriorityTest, FollowsFromTheRequestAndCanOnlyBeLowered) {
             RequestClass::kGroupSend);
   EXPECT_EQ(PriorityOf(SyncRequest{kUser, ""}).request_class, RequestClass::kBulk);
   EXPECT_EQ(PriorityOf(kLaterSync, "", true).request_class, RequestClass::kBulk);
+  const core::PutRecord revocation{kUser, std::string(core::kRevocationTable), "", ""};
+  EXPECT_EQ(PriorityOf(core::ChangeCommand(revocation)).request_class, RequestClass::kOperator);
   EXPECT_NE(PriorityOf(kMessage, "own").sender, PriorityOf(kMessage, "forged").sender);
 }
 
@@ -96,6 +100,15 @@ TEST_F(QueuedGatewayTest, StartsNeitherAnExpiredRequestNorItsRepeat) {
   EXPECT_EQ(out_.replies[0].code, Code::kOverloaded);
 }
 
+TEST_F(QueuedGatewayTest, OnlyMessagesStartAfterAStall) {
+  Ask(1, core::ChangeCommand(core::DeleteContact{alice_, alice_ + 1}));
+  Ask(2, send_);
+  gateway_.StoodStill(At(5000));
+  StartAll(5000);
+  EXPECT_EQ(out_.replies.at(0).code, Code::kUnavailable);
+  EXPECT_EQ(out_.commands.size(), 1U);
+}
+
 TEST_F(QueuedGatewayTest, ACancelReachesAQueuedRead) {
   Ask(1, SyncRequest{alice_, ""});
   Ask(1, CancelRequest{});
@@ -117,6 +130,75 @@ TEST_F(QueuedGatewayTest, WhileCommandsAreStuckItShedsThemAndServesReadsAndHeart
   EXPECT_EQ(gateway_.stats().shed_by_class[static_cast<size_t>(RequestClass::kSend)], 10U);
 }
 
+TEST(SenderShareTest, AUserHasOneShareWhateverAccountsItNames) {
+  const auto tokens = std::make_shared<FakeTokens>();
+  GatewayOptions options;
+  options.queues_requests = true;
+  options.tokens = tokens;
+  core::ClusterConfig config = ThreeRegionsConfig();
+  config.security.auth.issuer = "test";
+  ThreeRegions regions(options, config);
+  Gateway& gateway = regions.gateway(kSh);
+  GatewayOutput out;
+  uint64_t number = 0;
+  const auto ask = [&](int64_t ms, const RequestBody& body, const std::string& user) {
+    gateway.Receive(At(ms), ClientPeer(1),
+                    EncodeRequest(++number, body, {}, {}, tokens->IssueToUser(user)), &out);
+  };
+  for (int ms = 0; ms <= 2000; ms += 100) ask(ms, kMessage, "alice");  // None of them starts.
+  for (uint64_t i = 1; i <= 50; ++i) {
+    ask(2000, ShowRequest{Uin(i)}, "eve");
+    ask(2000, FindHandleRequest{"name"}, "eve");
+  }
+  EXPECT_GT(gateway.stats().shed_by_class[static_cast<size_t>(RequestClass::kSync)], 90U);
+  out.replies.clear();
+  ask(2000, ShowRequest{Uin(1)}, "bob");
+  EXPECT_TRUE(out.replies.empty());
+}
+
+TEST(ShedCreationTest, IsNotReportedAsRefusedOnceItHasBoundTheName) {
+  ThreeRegions* regions = nullptr;
+  FakeCluster cluster(
+      [&](int region, const RequestBody& request) {
+        if (std::holds_alternative<core::CreateAccount>(request))
+          regions->regions[region].accepts_writes = ShedError(RequestClass::kSend);
+        return Act::kServe;
+      },
+      [&](ThreeRegions& made) { regions = &made; });
+  ClientOptions options;
+  options.connect_timeout = std::exchange(options.timeout, kRetryShedAfter);
+  EXPECT_EQ(cluster.Connect(kSh, options)
+                ->Create(core::AccountKind::kUser, "alice", "sh")
+                .status()
+                .code(),
+            Code::kUnavailable);
+}
+
+class ShedForwarderTest : public testing::Test {
+ protected:
+  void Respond(int64_t ms, const ResponseBody& body) {
+    forwarder_.Receive(At(ms), kHome, EncodeResponse(*NumberOf(out_.sends.back().bytes), body),
+                       &out_);
+  }
+  Forwarder forwarder_{{.self = kHome, .regions = {kHome}}};
+  ForwarderOutput out_;
+};
+
+TEST_F(ShedForwarderTest, RemembersAResendAcrossARedirect) {
+  forwarder_.Ask(At(0), kMessage, WhenMoved::kForward, &out_);
+  forwarder_.Tick(At(1000), &out_);
+  Respond(1000, Status::Moved(kHome, {}, ""));
+  Respond(1000, ShedError(RequestClass::kSend));
+  EXPECT_EQ(std::get<Status>(out_.answered.at(0).body).code(), Code::kUnavailable);
+}
+
+TEST_F(ShedForwarderTest, TheWaitOfALongPollDoesNotUseUpItsTimeout) {
+  forwarder_.Ask(At(0), AwaitNewsRequest{kUser, {}, "t", 60'000}, WhenMoved::kForward, &out_,
+                 {.deadline = At(100)});
+  Respond(5000, Status::Moved(kHome, {}, ""));
+  EXPECT_TRUE(out_.answered.empty());
+}
+
 class ShedCallsTest : public testing::Test {
  protected:
   void Start(int64_t ms, const RequestBody& body, int64_t deadline_ms = 15'000) {
@@ -131,6 +213,8 @@ TEST_F(ShedCallsTest, RefusesEarlyUntilTheLevelExpires) {
   EXPECT_EQ(DeadlineOf(At(0), out_.sends[0].bytes), At(15'000));
   calls_.Receive(At(0), kHome, ShedSend(out_.sends[0].number), &out_);
   Start(1, kMessage, 500);
+  EXPECT_TRUE(out_.finished.empty()) << "a callback that sends again must not spin";
+  calls_.Tick(At(2), &out_);
   EXPECT_EQ(ShedClassOf(out_.finished.at(0).answer.status()), RequestClass::kSend);
   Start(1, kMessage);
   calls_.Tick(At(999), &out_);
@@ -184,6 +268,15 @@ TEST(ShedDoorTest, ReroutesOnlyWhatHasTimeLeft) {
   EXPECT_EQ(DeadlineOf(At(500), out.requests[2]), At(900));
   door.OnAnswer(ShedSend(*NumberOf(out.requests[2])), &out);
   EXPECT_EQ(CodeIn(out.replies.at(0).bytes), Code::kUnavailable);
+}
+
+TEST(ShedDoorTest, AReroutedReadKeepsItsRefusal) {
+  GatewayDoor door({.keeps_requests = true});
+  DoorOutput out;
+  door.OnRequest(At(0), ClientPeer(1), EncodeRequest(1, kLaterSync), &out);
+  door.Rerouted(&out, At(0));
+  door.OnAnswer(ShedSend(*NumberOf(out.requests.at(1))), &out);
+  EXPECT_EQ(CodeIn(out.replies.at(0).bytes), Code::kOverloaded);
 }
 
 TEST(ShedDispatcherTest, ANewPrimaryGetsOnlyWhatHasTimeLeftAndItsLevelIsUsed) {
