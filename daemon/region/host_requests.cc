@@ -20,7 +20,7 @@ constexpr uint64_t kReplyBytesPerTurn = 8 << 20;
 // A sync or a new token costs as much as many sends, so the work is also limited in time.
 constexpr Duration kStartingPerTurn = std::chrono::milliseconds(5);
 constexpr Duration kReadingPerTurnMin = std::chrono::milliseconds(2);
-constexpr Duration kReadingPerTurnMax = std::chrono::milliseconds(20);
+constexpr Duration kReadingPerTurnMax = std::chrono::milliseconds(100);
 
 class TurnAllowance {
  public:

@@ -91,7 +91,7 @@ void Upstream::Receive(std::string_view bytes, UpstreamOutput* out) {
     return;
   }
   const auto at = asked_.find(response->number);
-  if (at == asked_.end()) return;  // late, or cancelled
+  if (at == asked_.end()) return early_refusal_.LearnFromLate(now_, bytes);  // late, or cancelled
   const Asked& asked = at->second;
   early_refusal_.Learn(now_, asked.priority, bytes, std::get_if<Status>(&response->body));
   const bool may_have_run = asked.was_resent && asked.priority.is_command;

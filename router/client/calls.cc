@@ -368,7 +368,7 @@ void Calls::Receive(Instant now, Incarnation region, std::string_view bytes, Cal
                         (at->second.target == region || at->second.route.kind == Route::Kind::kAny);
   if (!expected) {
     ++stats_.stray;
-    return;
+    return loads_[region].refusal.LearnFromLate(now, bytes);
   }
   Call& call = at->second;
   const auto* error = std::get_if<Status>(&response->body);

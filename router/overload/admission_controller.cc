@@ -14,6 +14,8 @@ constexpr Duration kGrowingBacklogAge = 100ms;
 constexpr Duration kStandingBacklogAge = 1s;
 constexpr int kIntervalsToBegin = 5;
 constexpr int kIntervalsToEnd = 10;
+constexpr int kScorePerExpiry = 4;
+constexpr int kExpiryScoreToBegin = 12;
 
 constexpr Duration kTargetWait = 25ms;
 // As in CoDel for servers (Maurer, "Fail at scale", 2015), a queue that does not drain gets a short
@@ -64,7 +66,10 @@ bool AdmissionController::HasLastingBacklog(const QueueState& queue) {
       queue.oldest >
       (has_grown || queue.has_expired_work ? kGrowingBacklogAge : kStandingBacklogAge);
   with_backlog_ = has_backlog ? with_backlog_ + 1 : 0;
-  return with_backlog_ >= kIntervalsToBegin;
+  // Forwarded requests arrive in bursts, so an overloaded node's queue is sometimes empty.
+  expiry_score_ = std::clamp(expiry_score_ + (queue.has_expired_work ? kScorePerExpiry : -1), 0,
+                             kExpiryScoreToBegin);
+  return with_backlog_ >= kIntervalsToBegin || expiry_score_ == kExpiryScoreToBegin;
 }
 
 void AdmissionController::EndInterval(const QueueState& queue) {

@@ -61,6 +61,7 @@ class AdmissionController {
   double capacity_ = 0;     // About how many requests can start in an interval.
   uint32_t share_ = 0;      // How many of them one sender may have.
   size_t queued_before_ = 0;
+  int expiry_score_ = 0;  // It rises in an interval with expired work, and otherwise falls.
   // Each of these counts consecutive intervals.
   int with_backlog_ = 0;
   int without_overload_ = 0;

@@ -34,6 +34,14 @@ void EarlyRefusal::Learn(core::Instant now, const Priority& of, std::string_view
   }
 }
 
+void EarlyRefusal::LearnFromLate(core::Instant now, std::string_view response) {
+  const std::optional<AdmissionLevel> level = AdmissionLevelOf(response);
+  if (!level || level->shards > core::kShardsMax) return;
+  sheds_until_ = now + kLevelLasts;
+  levels_.assign(level->shards, {*level, sheds_until_});
+  paused_.resize(kPausedSenders);
+}
+
 std::optional<AdmissionLevel> EarlyRefusal::Refuses(core::Instant now,
                                                     const Priority& priority) const {
   if (levels_.empty() || !IsShedding(now) || !CanBeRanked(priority)) return std::nullopt;

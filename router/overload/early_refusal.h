@@ -19,6 +19,9 @@ class EarlyRefusal {
   // Call it with each response. `error` is the response's error, or null.
   void Learn(core::Instant now, const Priority& of, std::string_view response,
              const core::Status* error);
+  // Call it with a response whose request has timed out. If all responses come that late, this is
+  // the only way out of the overload. The shard is unknown, so the level applies to all of them.
+  void LearnFromLate(core::Instant now, std::string_view response);
   // Returns the level in force if the request should be refused.
   std::optional<AdmissionLevel> Refuses(core::Instant now, const Priority& priority) const;
   bool IsShedding(core::Instant now) const { return now < sheds_until_; }

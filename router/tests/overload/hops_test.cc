@@ -6,6 +6,7 @@
 #include "router/client/calls.h"
 #include "router/front/gateway_door.h"
 #include "router/nodes/dispatcher.h"
+#include "router/overload/admission_controller.h"
 #include "router/overload/command_window.h"
 #include "router/overload/load_fields.h"
 #include "router/tests/access/fake_tokens.h"
@@ -64,6 +65,14 @@ TEST(LoadFieldsTest, LeaveTheRestOfAMessageAlone) {
     std::string cut = request.substr(0, size);
     SetDeadline(At(0), At(5), &cut);
     EXPECT_EQ(DeadlineOf(At(0), cut), core::Instant::max());
+  }
+}
+
+TEST(AdmissionControllerTest, ShedsIfRequestsKeepExpiringInAQueueThatSometimesEmpties) {
+  for (const int every : {2, 10}) {
+    AdmissionController controller;
+    for (int i = 0; i < 12; ++i) controller.EndInterval({.has_expired_work = i % every == 0});
+    EXPECT_EQ(controller.is_shedding(), every == 2);
   }
 }
 
@@ -221,6 +230,25 @@ TEST_F(ShedCallsTest, RefusesEarlyUntilTheLevelExpires) {
   EXPECT_EQ(out_.sends.size(), 1U);
   calls_.Tick(At(1501), &out_);
   EXPECT_EQ(out_.sends.size(), 3U);
+}
+
+TEST_F(ShedCallsTest, LearnsTheLevelFromAResponseThatComesTooLate) {
+  Start(0, kMessage, 500);
+  calls_.Tick(At(500), &out_);
+  calls_.Receive(At(600), kHome, ShedSend(out_.sends[0].number), &out_);
+  Start(601, kMessage, 500);
+  EXPECT_EQ(out_.sends.size(), 1U);
+}
+
+TEST(ShedUpstreamTest, LearnsTheLevelFromAResponseThatComesTooLate) {
+  Upstream upstream({});
+  UpstreamOutput out;
+  const uint64_t late = upstream.Ask(At(0), kMessage, &out, {}, {.deadline = At(500)});
+  upstream.Tick(At(600), &out);
+  upstream.Receive(ShedSend(late), &out);
+  out = {};
+  upstream.Ask(At(601), kMessage, &out);
+  EXPECT_TRUE(out.sends.empty());
 }
 
 TEST_F(ShedCallsTest, RetriesStayWithinTheBudget) {
