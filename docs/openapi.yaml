@@ -21,9 +21,10 @@ info:
 
     Any request may have the header `Homeport-Timeout-Ms`, which says how many more milliseconds
     the caller waits. It must be an integer from 1 to 3600000, or the response is BAD_REQUEST (400).
-    The default is 10 s. The server never starts a request later than that, and returns OVERLOADED
-    (429) instead. An overloaded region also sheds requests by class and by user, as
-    docs/overload.md explains. A request that returns OVERLOADED had no effect.
+    The server waits for at most 10 s, which is also the default, besides the wait of a long poll.
+    It does not start a request after its timeout. The response is then UNAVAILABLE (503), which
+    leaves the outcome unknown, or OVERLOADED (429). An overloaded region also sheds requests by
+    class and by user, as docs/overload.md explains. A request that returns OVERLOADED had no effect.
 servers:
   - url: "{scheme}://{address}"
     description: The `api` address of a region, a gateway or an edge

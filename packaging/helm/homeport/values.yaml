@@ -42,7 +42,7 @@ service:
 resources:
   requests:
     cpu: "1"
-    memory: 2Gi
+    memory: 3Gi
 # For the two containers that install the bundle.
 setupResources:
   requests:

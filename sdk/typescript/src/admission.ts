@@ -36,7 +36,7 @@ const ROUTES: Record<Operation, [RequestClass, ("user" | "from" | "by" | "owner"
   release_handle: ["send", "owner"],
   register_device: ["send", "user"],
   remove_device: ["send", "user"],
-  revoke: ["send", "user"],
+  revoke: ["send"], // The server never sheds it, and a route without a user is never held back.
   set_profile: ["send", "user"],
   delete_user: ["send", "user"],
   ask_contact: ["send", "user"],
