@@ -27,7 +27,8 @@ def measure(settings: Settings, rounds: Rounds) -> list[Figure]:
     with (region.running(settings, users=count) as plain,
           region.running(settings, users=count, secure=True) as secure):
         regions = {"plain": plain, "secure": secure}
-        rounds.in_turn({name: partial(each.crowd, over="websocket", connections=count)
+        # A connection has one call in flight, so with skew the load would queue at a few of them.
+        rounds.in_turn({name: partial(each.crowd, over="websocket", connections=count, skew=0)
                         for name, each in regions.items()})
         series = rounds.series
         figures = [Figure("connected WebSockets", series("secure", "connections"),
