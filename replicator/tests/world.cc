@@ -518,6 +518,13 @@ bool World::TailsAreRead(const RegionStatus& heir) const {
   return true;
 }
 
+core::Duration World::InOrder(const Link& link, core::Duration delay) {
+  if (!options_.keeps_order) return delay;
+  Instant& last = last_arrivals_[link];
+  last = std::max(now_ + delay, last + core::Duration(1));
+  return last - now_;
+}
+
 void World::SendToReplica(size_t from, uint64_t process, SendToQueue send) {
   const size_t to = send.region.value() - 1u;
   const auto* read = std::get_if<qq::Read>(&send.request);
@@ -530,7 +537,8 @@ void World::SendToReplica(size_t from, uint64_t process, SendToQueue send) {
   if (Lost(from, to)) return;
   const qq::ReplicaPeer peer(from << 32 | process);
   const uint64_t life = nodes_[to].replica_life[send.replica];
-  At(Delay(from, to), [this, to, peer, life, what = std::move(send)]() mutable {
+  const core::Duration delay = InOrder({peer.value(), to, send.replica, true}, Delay(from, to));
+  At(delay, [this, to, peer, life, what = std::move(send)]() mutable {
     SimReplica& replica = *nodes_[to].replicas[what.replica];
     if (!replica.up() || nodes_[to].replica_life[what.replica] != life) return;
     SendAnswers(to, what.replica, replica.Receive(now_, peer, std::move(what.request)));
@@ -543,7 +551,8 @@ void World::SendAnswers(size_t region, size_t replica, std::vector<SimReplica::O
     const size_t to = one.peer.value() >> 32;
     const uint64_t life = one.peer.value() & UINT32_MAX;
     if (Lost(region, to)) continue;
-    At(Delay(region, to), [this, to, life, region, replica, answer = std::move(one.answer)] {
+    const auto delay = InOrder({one.peer.value(), region, replica, false}, Delay(region, to));
+    At(delay, [this, to, life, region, replica, answer = std::move(one.answer)] {
       Deliver(to, life, QueueAnswer{incarnation(region), static_cast<uint8_t>(replica), answer});
     });
   }

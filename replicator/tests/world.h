@@ -58,6 +58,9 @@ struct WorldOptions {
   core::Duration relay_load = milliseconds(3);  // of one run of the relay log, at the start
   RegionOptions region;                         // limits; who and how many is filled in
   PlantedBug plant = PlantedBug::kNone;
+  // Whether the messages between a process and a replica stay in order, as on TCP. Tests of short
+  // delays need it, because a reader recovers from reordering only at its next renewal.
+  bool keeps_order = false;
 };
 
 class World {
@@ -309,6 +312,10 @@ class World {
   std::map<StreamId, std::map<core::Cursor, Address>> intents_;
   std::map<std::pair<size_t, StreamId>, Seq> trim_checked_;
   Witness witness_;
+  // The peer, the replica's region and number, and whether the direction is to the replica.
+  using Link = std::tuple<uint64_t, size_t, size_t, bool>;
+  core::Duration InOrder(const Link& link, core::Duration delay);
+  std::map<Link, Instant> last_arrivals_;
 };
 
 // Every message of a user's inbox in that region's store, in order.

@@ -106,7 +106,9 @@ TEST(NodeFaultsTest, WithTwoZonesLostRequestsAreRefusedAndNothingIsLost) {
 }
 
 TEST(NodeFaultsTest, PrimariesAreSpreadAndReturnAfterABlock) {
-  CalmWorld calm(1);
+  replicator::WorldOptions options = CalmWorld::Options(1);
+  options.keeps_order = true;
+  CalmWorld calm(options, {});
   const auto zones = [&] {
     std::vector<size_t> of_shards;
     for (uint16_t i = 0; i < 3; ++i)
