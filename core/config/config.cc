@@ -13,7 +13,6 @@
 #include <utility>
 
 #include "core/config/addresses.h"
-#include "core/config/capacity_keys.h"
 #include "core/config/membership.h"
 #include "core/config/names_config.h"
 #include "core/config/nodes_config.h"

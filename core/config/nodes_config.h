@@ -1,4 +1,5 @@
-// Reads and writes the keys of cluster.toml that give a region nodes. See docs/configuration.md.
+// Reads and writes the keys of cluster.toml that give a region nodes and size them.
+// See docs/configuration.md.
 #pragma once
 
 #include <string>
@@ -21,5 +22,10 @@ NodeTables TakeNodeTables(TableReader* reader, RegionConfig* region);
 Status ReadNodes(const std::vector<const toml::table*>& tables, const std::string& file,
                  const std::string& path, Uniqueness* uniqueness, RegionConfig* region);
 std::string FormatNodes(const std::vector<NodeConfig>& nodes);
+
+// Reads the keys that size each node or daemon. Errors go to the reader.
+void ReadCapacityKeys(TableReader* reader, ClusterConfig* config);
+// Returns a line for each key that does not have its default value.
+std::string FormatCapacityKeys(const ClusterConfig& config);
 
 }  // namespace homeport::core

@@ -1,5 +1,5 @@
-// FrontHub: what the connections on one thread of an HTTP front share: its loop, its meters, and its sockets to
-// the gateways of the regions.
+// FrontHub: what the connections on one thread of an HTTP front share: its loop, its meters, and
+// its sockets to the gateways of the regions.
 //
 // The driver of a Forwarder and of an AccountMaker. Used by that thread.
 #pragma once

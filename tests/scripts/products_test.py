@@ -49,7 +49,7 @@ class ProductsTest(unittest.TestCase):
         self.assertEqual(linked - {"life", "core_flags"}, {
             "router_client", "router_wire", "core_messaging_model", "core_messaging_values",
             "core_net", "core_tls", "core_security", "core_io", "core_store", "core_config",
-            "core"})
+            "core", "router_overload"})
         for program in ("homeport-life", "compat-client-program"):
             self.assertNotIn("rocksdb", link_command_of(program))
         self.assertIn("rocksdb", link_command_of("homeportd"))

@@ -46,6 +46,7 @@ TEST(ShardPrimaryTest, DoesNotEvaluateACommandWhoseCallerHasGivenUp) {
   bench.Execute(Note(user, 2), bench.now + milliseconds(9));
   bench.Pass(milliseconds(5));
   bench.Commit();
+  bench.Commit();  // The next entry delivers the message.
   EXPECT_EQ(bench.ResultOf(late)->status.code(), Code::kOverloaded);
   EXPECT_EQ(InboxSize(bench, user), 1U);
 }
