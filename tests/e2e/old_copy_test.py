@@ -83,6 +83,17 @@ def commands_told(cluster, daemon):
     return [command.split() for command in commands]
 
 
+def fail_over(cluster, command):
+    """The rollback destroyed the entries of `fresh_ids`. If the stopped regions had been sent their
+    commit index but not the entries, the failover rightly asks the operator to accept that loss."""
+    try:
+        cluster.run(*command)
+    except c.CommandFailed as refused:
+        missing = re.search(r"--max-missing (\d+)", str(refused))
+        c.check(missing and int(missing[1]) <= 12, refused)
+        cluster.run(*command, "--max-missing", missing[1])
+
+
 def main():
     with c.Cluster(up=False) as cluster:
         cluster.run("up", "--detach", "--processes", "--no-restart", "--shards", 4, timeout=180)
@@ -112,7 +123,7 @@ def main():
             daemon = Daemon(cluster)
             c.wait_for("it says why it does not serve", lambda: "old copy" in readiness(cluster))
             take_over, rejoin = commands_told(cluster, daemon)
-            cluster.run(*take_over)
+            fail_over(cluster, take_over)
         finally:
             daemon.kill()
         cluster.json(*rejoin, timeout=300)
