@@ -212,7 +212,7 @@ Status MendingBench::FallBehind() {
   RETURN_IF_ERROR(load.status());
   missed_.reset();  // it would send what it still has
   ASSIGN_OR_RETURN(group_.replicas[kMended], ChildProcess::Start(group_.argv[kMended]));
-  return Await("the mender fills entries in", kBeginWithin,
+  return Await("the repair begins", kBeginWithin,
                [this] { return keeper_->Status().mended_entries > 0; });
 }
 
@@ -253,7 +253,7 @@ Status MendingBench::Run() {
   RETURN_IF_ERROR(FallBehind());
   RETURN_IF_ERROR(Measure("during"));
   if (MissingEntries() == 0) {
-    return Status::BadRequest("mending ended before it was measured: give more with --behind");
+    return Status::BadRequest("the repair ended before it was measured; raise --behind");
   }
   keeper_->SetForeground(false);
   RETURN_IF_ERROR(Await("the replica is whole", kEndWithin,
@@ -268,7 +268,7 @@ int main(int argc, char** argv) {
   using namespace homeport::bench;  // NOLINT
   if (argc == 4 && std::string_view(argv[1]) == "replica") return RunBenchReplica(argv[2], argv[3]);
   Options options;
-  homeport::flags::App app("Measures appends while a replica that missed entries is mended");
+  homeport::flags::App app("Measures appends while a replica that missed entries is repaired");
   app.add_option("--dir", options.dir, "new or empty directory for the replicas; removed")
       ->required();
   app.add_option("--size", options.entry_bytes, "bytes of an entry")->capture_default_str();
@@ -280,8 +280,8 @@ int main(int argc, char** argv) {
       ->check(homeport::flags::PositiveNumber());
   app.add_option("--seconds", options.seconds, "of each figure")->capture_default_str();
   app.add_flag("--busy", options.busy,
-               "the mender is told that appends need the disks, as a region's daemon does from "
-               "4 MiB under way");
+               "Slow the repair down, as a region's daemon does while a stream has "
+               "4 MiB in flight");
   if (const auto exit_code = app.Parse(argc, argv)) return *exit_code;
   const homeport::core::Status status = MendingBench(options).Run();
   std::error_code ignored;

@@ -153,8 +153,8 @@ Status Receiver::Join(int64_t from_ns, int64_t to_ns, Histogram* synced, Histogr
     }
   }
   if (static_cast<int64_t>(numbers.size()) != expected_) {
-    return Status::Unavailable(
-        fmt::format("{} messages were answered, {} arrived", expected_.load(), numbers.size()));
+    return Status::Unavailable(fmt::format("{} messages were acknowledged, but {} arrived",
+                                           expected_.load(), numbers.size()));
   }
   return {};
 }

@@ -133,7 +133,7 @@ Status QueueBench::StartWriter() {
   open_ = false;
   const Instant give_up = core::SteadyNow() + kOpenWithin;
   while (!open_) {
-    if (core::SteadyNow() > give_up) return Status::NoQuorum("the replicas do not answer");
+    if (core::SteadyNow() > give_up) return Status::NoQuorum("the replicas do not respond");
     Turn(false);
   }
   return Status::Ok();

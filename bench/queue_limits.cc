@@ -154,7 +154,7 @@ Status ZmqLoop::Run(QueueLimits* limits) {
   for (Instant now = start; now < end; now = core::SteadyNow()) {
     if (now >= warm) measuring_ = true;
     if (now > start + kAnswerWithin && answered_[0] == 0) {
-      return Status::Unavailable("the echo processes do not answer");
+      return Status::Unavailable("the echo processes do not respond");
     }
     SendFree();
     poller.Wait(20000);

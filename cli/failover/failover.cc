@@ -105,7 +105,7 @@ class Application {
       return Status::Refused(
           fmt::format("{0} entries that {1} committed are in no surviving region, and at most {2} "
                       "may be missing. Start replicas of {1} if you can, or accept this with "
-                      "--max-missing {0}; the entries are reconciled when {1} rejoins",
+                      "--max-missing {0}; the entries are reconciled when its disks return",
                       missing_, options_.dead, options_.max_missing));
     }
     journal->End(core::JournalState::kRunning, {{"missing", missing_}});

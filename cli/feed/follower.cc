@@ -44,7 +44,7 @@ Status FollowFeed(router::Client& client, FollowOptions options,
     std::erase_if(request.cursor, [](unsigned char c) { return std::isspace(c) != 0; });
     if (request.cursor.empty()) {
       return Status::BadRequest(options.cursor_file +
-                                " holds no cursor; delete the file to start anew");
+                                " holds no cursor; delete the file to start again");
     }
   }
   while (!is_feed_stopped) {

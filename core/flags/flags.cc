@@ -43,6 +43,24 @@ std::string SuggestionFor(const CLI::App& root) {
   return "";
 }
 
+// A command that only groups others shows the example of the first of them.
+void InheritExamples(CLI::App* command) {
+  for (CLI::App* part : command->get_subcommands([](CLI::App*) { return true; })) {
+    InheritExamples(part);
+    if (command->get_parent() != nullptr && !command->get_footer().starts_with("Example:"))
+      command->footer(part->get_footer());
+  }
+}
+
+template <class Number>
+Check RangeOf(Number min, Number max) {
+  std::ostringstream text;
+  text.precision(15);
+  text << min << ".." << max;
+  const CLI::Validator range = CLI::Range(min, max).description(text.str());
+  return [range](CLI::Option* option) { option->check(range); };
+}
+
 }  // namespace
 
 Check PositiveNumber() {
@@ -56,11 +74,11 @@ Check IsMember(std::vector<std::string> allowed) {
 }
 
 Check Range(uint32_t min, uint32_t max) {
-  return [=](CLI::Option* option) { option->check(CLI::Range(min, max)); };
+  return RangeOf(min, max);
 }
 
 Check Range(double min, double max) {
-  return [=](CLI::Option* option) { option->check(CLI::Range(min, max)); };
+  return RangeOf(min, max);
 }
 
 Option* Option::required() {
@@ -143,8 +161,10 @@ Option* App::add_flag(const std::string& name, bool& variable, const std::string
 
 Option* App::add_choice(const std::string& name, const std::map<std::string, int>& choices,
                         const std::function<void(const int&)>& set, const std::string& help) {
-  return Keep(
-      app_->add_option_function<int>(name, set, help)->transform(CLI::CheckedTransformer(choices)));
+  const auto name_of = [](const auto& choice) { return choice.first; };
+  const std::string names = "{" + CLI::detail::join(choices, name_of) + "}";
+  return Keep(app_->add_option_function<int>(name, set, help)
+                  ->transform(CLI::CheckedTransformer(choices).description(names)));
 }
 
 App* App::add_subcommand(const std::string& name, const std::string& help) {
@@ -197,6 +217,7 @@ bool App::parsed() const {
 }
 
 std::optional<int> App::Parse(int argc, const char* const* argv) {
+  InheritExamples(app_);
   try {
     app_->parse(argc, argv);
   } catch (const CLI::ParseError& error) {

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Checks the examples in the --help output of the programs in $HOMEPORT_BIN.
 
-Every command without subcommands must have an example. An example must invoke the command whose
+Every command must have an example, and a group shows one of its subcommands.
+An example must invoke the command whose
 help shows it, and may use only flags that this help or the program's own help lists. The examples
 are never run.
 """
@@ -51,12 +52,16 @@ def walk(command: list[str]) -> Iterator[tuple[list[str], str]]:
 
 def problems_of(command: list[str], help_text: str, global_flags: set[str]) -> Iterator[str]:
     examples = entries_of(help_text, "Example")
-    if not examples and not subcommands_of(help_text):
+    if not examples and command != ["homeport"]:
         yield "the help has no example"
+    if ":value in" in help_text or "INT in [" in help_text:
+        yield "the help shows the parser's own description of a check"
     for example in examples:
         words = shlex.split(example)
         if words[:len(command)] != command:
             yield f"the example invokes another command: {example}"
+        if len(command) > 1 and subcommands_of(help_text):
+            continue  # The flags are checked with the subcommand.
         used = {word.partition("=")[0] for word in words if word.startswith("-")}
         for flag in sorted(used - flags_of(help_text) - global_flags):
             yield f"the example uses {flag}, which the help does not list"
