@@ -100,7 +100,7 @@ class Client:
         created = self("create", kind="user", name=name, home=home, client_message_id=next(NUMBERS))
         user = Account(created["account"]["uin"], name)
         for install in range(devices):
-            self("register_device", user=user, install=str(install + 1))
+            self("register_device", user=user, install=str(install + 1), name="phone")
         return user
 
     def group(self, owner, *members, home="sh"):
