@@ -9,13 +9,15 @@ FROM debian:bookworm-slim AS base
 # More of Debian: libicu72 where names are of all scripts.
 ARG PACKAGES=
 # librocksdb7.8: for the compressors that it depends on, and for the earlier builds that an upgrade is tried from.
-# libcapnp and libtcmalloc: only for those builds.
+# libcapnp and libtcmalloc: only for those builds, which do not use Cap'n Proto's RPC or compiler.
 # curl: for the health check.
 RUN apt-get update -qq \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
       libcapnp-0.9.2 libcpp-httplib0.11 libcurl4 libfmt9 libprometheus-cpp-core1.0 librocksdb7.8 libsodium23 libspdlog1.10 libtcmalloc-minimal4 \
       libtomlplusplus3 libxxhash0 libzmq5 libzstd1 libssl3 libcjose0 libjansson4 curl $PACKAGES \
- && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/*.log \
+ && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/*.log /var/log/apt/* \
+      /var/cache/debconf/* /var/lib/dpkg/*-old /var/lib/dpkg/info/*.symbols \
+      /usr/lib/*/libcapnp-rpc-* /usr/lib/*/libcapnpc-* /usr/lib/*/libkj-http-* \
  && useradd --system --uid 990 --home-dir /data --shell /usr/sbin/nologin homeport \
  && mkdir -p /data/audit /etc/homeport && chown -R homeport: /data
 # certs.sh makes each key readable by one of these groups. etcd/Dockerfile also has etcd-member.
