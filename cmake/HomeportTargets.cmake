@@ -36,7 +36,9 @@ if(HOMEPORT_SANITIZE)
   endif()
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     # g++ 12 sees uninitialised variants where a sanitizer's instrumentation hides the index.
-    add_compile_options(-Wno-maybe-uninitialized)
+    # It also reports bounds errors on paths that cannot run. The release build keeps them all.
+    add_compile_options(-Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow
+                        -Wno-stringop-overread)
   endif()
   # These builds are never shipped, so one copy of the libraries serves tests and programs alike.
   add_compile_definitions(HOMEPORT_PLANTED_BUGS)
