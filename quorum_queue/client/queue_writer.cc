@@ -69,6 +69,11 @@ class QueueWriter::Driver {
   // True when something was received.
   bool ReceiveAnswers();
   void Step(WriterEvent event, core::Duration ahead = {});
+  // Precedes the callbacks, so that Status() is never older than an outcome that a caller has seen.
+  void PublishStatus() {
+    const std::lock_guard lock(mutex_);
+    status_ = machine_.Status();
+  }
   void OnCommitted(Seq committed);
   void FailAll(const core::Status& why);
   // It waits no more.
@@ -159,10 +164,7 @@ void QueueWriter::Driver::Run() {
     const bool received = ReceiveAnswers();
     const std::optional<Instant> deadline = machine_.NextDeadline();
     if (deadline && *deadline <= core::SteadyNow()) Step(WriterTick{});
-    {
-      const std::lock_guard lock(mutex_);
-      status_ = machine_.Status();
-    }
+    PublishStatus();
     changed_.notify_all();
     if (!received) Wait();
   }
@@ -216,8 +218,10 @@ void QueueWriter::Driver::Step(WriterEvent event, core::Duration ahead) {
     if (const auto* send = std::get_if<SendToReplica>(&effect)) {
       client_->Send(send->to, send->request);
     } else if (const auto* committed = std::get_if<CommittedEffect>(&effect)) {
+      PublishStatus();
       OnCommitted(committed->committed);
     } else if (std::holds_alternative<StoppedEffect>(effect)) {
+      PublishStatus();
       FailAll(
           core::Status::Fenced("a newer writer of this stream exists; read the stream to learn "
                                "whether the entry was committed"));

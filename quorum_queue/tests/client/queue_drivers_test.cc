@@ -5,6 +5,7 @@
 #include <atomic>
 #include <chrono>
 #include <functional>
+#include <future>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -129,6 +130,19 @@ TEST_F(QueueDriversTest, WhatIsAppendedIsRead) {
   EXPECT_EQ(*writer->Append("three"), Seq(4));
   EXPECT_EQ(ReadAll(Seq(1), 4), (std::vector<std::string>{"", "one", "", "three"}));
   EXPECT_EQ(writer->Status().committed, Seq(4));
+}
+
+TEST_F(QueueDriversTest, StatusShowsTheOutcomeOfAnAppendBeforeItsCallback) {
+  const auto writer = OpenWriter();
+  const auto status_in_callback = [&] {
+    const auto seen = std::make_shared<std::promise<WriterStatus>>();
+    std::future<WriterStatus> status = seen->get_future();
+    writer->Append("entry", [&, seen](const Result<Seq>&) { seen->set_value(writer->Status()); });
+    return status.get();
+  };
+  EXPECT_EQ(status_in_callback().committed, Seq(2));
+  const auto newer = OpenWriter();
+  EXPECT_EQ(status_in_callback().phase, WriterPhase::kStopped);
 }
 
 TEST_F(QueueDriversTest, WhatAWriterAppendedLastIsReadAfterItsEnd) {
