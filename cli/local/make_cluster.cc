@@ -12,10 +12,12 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <set>
 
 #include "cli/common/cluster.h"
 #include "cli/common/versions.h"
+#include "cli/local/port_reservation.h"
 #include "cli/local/staged_directory.h"
 #include "cli/security/cert_store.h"
 #include "coordination/backends/coordination_server.h"
@@ -338,12 +340,17 @@ Result<uint16_t> FindFreePorts(const ClusterConfig& config, size_t count) {
                     "with --base-port",
                     end));
   }
+  std::optional<uint16_t> free_base;
   for (int i = 0; i < kTries; ++i) {
     const uint64_t base = kLowest + core::RandomBits() % (end - kLowest - count + 1);
     uint64_t port = base;
     while (port < base + count && is_usable(port)) ++port;
-    if (port == base + count) return static_cast<uint16_t>(base);
+    if (port < base + count) continue;
+    free_base = static_cast<uint16_t>(base);
+    if (ReservePorts(*free_base, count)) break;
   }
+  // If no range could be reserved, one that is merely free will usually do.
+  if (free_base) return *free_base;
   return Status::Unavailable(fmt::format(
       "there are no {} consecutive free ports on 127.0.0.1; name others with --base-port", count));
 }

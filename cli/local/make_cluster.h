@@ -66,7 +66,7 @@ core::Status FormatRegionDirectories(const core::ClusterConfig& config,
 // The first of `count` consecutive ports of 127.0.0.1 on which no one listens at this moment. Below
 // the range from which the system takes ports for outgoing connections: a connection must not take
 // a daemon's port while that is restarted (and one to a dead daemon's port must not be connected to
-// itself).
+// itself). Later calls, in any process, avoid these ports for a minute.
 core::Result<uint16_t> FindFreePorts(size_t count);
 // Also avoids the ports in `config`, whose processes may be stopped at the moment.
 core::Result<uint16_t> FindFreePorts(const core::ClusterConfig& config, size_t count);

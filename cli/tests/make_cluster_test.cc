@@ -221,6 +221,16 @@ TEST(FindFreePortsTest, AvoidsThePortsOfStoppedProcesses) {
   }
 }
 
+TEST(FindFreePortsTest, DoesNotRepeatAPortThatNoServerHasBoundYet) {
+  // Among this many independent choices, about eight would collide.
+  std::set<uint16_t> chosen;
+  for (int i = 0; i < 600; ++i) {
+    const auto port = FindFreePorts(1);
+    ASSERT_TRUE(port.ok()) << port.status();
+    ASSERT_TRUE(chosen.insert(*port).second) << *port;
+  }
+}
+
 TEST(FindFreePortsTest, StaysBelowTheOutgoingOnes) {
   for (int i = 0; i < 20; ++i) {
     const auto base = FindFreePorts(24);
