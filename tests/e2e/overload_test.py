@@ -5,6 +5,7 @@ import itertools
 import json
 import os
 import pathlib
+import select
 import signal
 import subprocess
 import sys
@@ -14,6 +15,7 @@ import urllib.request
 import api
 import api_cluster
 import cluster as c
+import sdk_build
 from node_cluster import BAD_REQUEST, NodeCluster
 from secure_cluster import run_stories
 
@@ -211,5 +213,21 @@ def nodes():
         check_overload(cluster, tables[0]["api"], [node["http"] for node in tables])
 
 
+def sdk():
+    """The outboxes of the TypeScript SDK deliver once and in order while their users are shed."""
+    sdk_build.build()
+    with api_cluster.running("sh") as cluster:
+        settings = json.dumps({"urls": ["http://" + api_cluster.of(cluster, "api", "sh")]})
+        with sdk_build.node(sdk_build.SDK / "build/tests/cluster/shed.js", settings) as users:
+            c.check(users.stdout.readline() == "ready\n", "the users connect")
+            for seconds in (5, 10, 20):
+                flood(cluster, seconds, lambda: None)
+                if has_spoken := select.select([users.stdout], [], [], 0)[0]:
+                    break
+            c.check(has_spoken and users.stdout.readline() == "shed\n", "the users are shed")
+            users.stdin.close()
+            c.check(users.wait(timeout=240) == 0, "the inbox is right")
+
+
 run_stories(sys.argv[1:] or ("bad_keys", "deadlines", "daemon"),
-            (bad_keys, deadlines, daemon, nodes))
+            (bad_keys, deadlines, daemon, nodes, sdk))
