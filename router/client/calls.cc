@@ -198,6 +198,7 @@ CallId Calls::Start(Instant now, Route route, RequestBody body, Instant deadline
   call.next = now;
   const CallId id = call.id;
   if (is_shed) {
+    call.shed_by = target;
     WasShed(now, calls_.find(number), out);
     return id;
   }
@@ -249,13 +250,24 @@ void Calls::Send(Instant now, uint64_t number, Call* call, CallsOutput* out) {
 
 void Calls::Retry(Instant now, CallMap::iterator at, CallsOutput* out) {
   Load& load = loads_[at->second.target];
-  const Priority& priority = at->second.priority;
-  const bool may_be_shed =
-      priority.request_class != RequestClass::kOperator && load.refusal.IsShedding(now);
+  const Call& call = at->second;
+  const Priority& priority = call.priority;
+  // The level expires whenever responses pause, and the whole backlog must not be sent then.
+  const bool was_shed_there = call.shed_by == call.target && !IsBlocked(call.target);
+  const bool may_be_shed = priority.request_class != RequestClass::kOperator &&
+                           (was_shed_there || load.refusal.IsShedding(now));
   if (may_be_shed && (load.refusal.Refuses(now, priority) || !load.retries.Take(now))) {
+    at->second.shed_by = call.target;
     return WasShed(now, at, out);
   }
   SendAnew(now, at, out);
+}
+
+bool Calls::MayResend(Instant now, const Call& call) {
+  if (!call.priority.is_command || call.priority.request_class == RequestClass::kOperator)
+    return true;
+  Load& load = loads_[call.target];
+  return !load.refusal.HasShedLately(now) || load.retries.Take(now);
 }
 
 void Calls::WasShed(Instant now, CallMap::iterator at, CallsOutput* out) {
@@ -264,7 +276,11 @@ void Calls::WasShed(Instant now, CallMap::iterator at, CallsOutput* out) {
   call.last_error = ShedError(call.priority.request_class);
   if (call.deadline <= now + kRetryShedAfter) return GiveUp(at, out);
   const auto jitter = static_cast<int64_t>(Mix(options_.seed ^ ++stats_.retries) % 128);
-  SetTimer(at->first, &call, now + kRetryShedAfter + Duration(kRetryShedAfter) / 256 * jitter);
+  const Instant due = now + kRetryShedAfter + Duration(kRetryShedAfter) / 256 * jitter;
+  // Rounding lets a large backlog share its wake-ups.
+  const auto rounded =
+      std::chrono::ceil<std::chrono::duration<int64_t, std::centi>>(due.time_since_epoch());
+  SetTimer(at->first, &call, Instant(rounded));
 }
 
 // Under a new number, so that late answers to the old one are no longer heard.
@@ -375,8 +391,9 @@ void Calls::Receive(Instant now, Incarnation region, std::string_view bytes, Cal
   Load& load = loads_[region];
   load.refusal.Learn(now, call.priority, bytes, error);
   call.sent = false;
+  if (error == nullptr || !IsNotNow(error->code()))
+    load.retries.Admitted(call.last_error.has_value(), load.refusal.IsShedding(now));
   if (error == nullptr) {
-    load.retries.Succeeded(call.last_error.has_value());
     if (call.route.kind == Route::Kind::kHome) {
       // Who serves what the remembered home refused is the later one. Else the answer may be late.
       const Uin subject = call.route.subject;
@@ -388,8 +405,13 @@ void Calls::Receive(Instant now, Incarnation region, std::string_view bytes, Cal
   call.target = region;
   if (error->code() == Code::kMoved) return FollowMoved(now, at, *error, out);
   if (!IsNotNow(error->code())) return Finish(at, *error, out);
+  if (ShedClassOf(*error)) {
+    call.shed_by = region;
+    // Shedding is no sign that the home has changed, so the other regions are not asked.
+    if (call.route.kind != Route::Kind::kHome || call.asked_for != Incarnation()) Refused(&call);
+    return WasShed(now, at, out);
+  }
   Refused(&call);
-  if (ShedClassOf(*error)) return WasShed(now, at, out);
   call.may_have_run |= call.priority.is_command && error->code() != Code::kOverloaded;
   call.last_error = *error;
   const uint64_t asked_ms = error->code() == Code::kOverloaded ? error->detail() : 0;
@@ -471,6 +493,8 @@ void Calls::Tick(Instant now, CallsOutput* out) {
     } else if (call.asked_for != Incarnation()) {
       Refused(&call);
       SendAnew(now, at, out);
+    } else if (!MayResend(now, call)) {
+      SetTimer(at->first, &call, now + kRetryShedAfter);
     } else {
       ++stats_.resends;
       // The same number: a late answer of either region is as good.

@@ -174,7 +174,8 @@ class Calls {
     core::Duration retry_after{0};
     std::optional<core::Status> last_error;
     Priority priority;
-    bool may_have_run = false;  // The outcome of some attempt is unknown.
+    bool may_have_run = false;       // The outcome of some attempt is unknown.
+    core::Incarnation shed_by = {};  // The region that last shed it, if any.
   };
   using CallMap =
       std::unordered_map<uint64_t, Call>;  // by number of the last sending; never iterated
@@ -198,6 +199,8 @@ class Calls {
   void SendAnew(core::Instant now, CallMap::iterator at, CallsOutput* out);
   // Sends a call whose pause is over, unless the admission level or the retry budget forbids it.
   void Retry(core::Instant now, CallMap::iterator at, CallsOutput* out);
+  // Returns false if an unanswered command must keep waiting, because of the retry budget.
+  bool MayResend(core::Instant now, const Call& call);
   // Retries later, or fails at once if the deadline is sooner than that.
   void WasShed(core::Instant now, CallMap::iterator at, CallsOutput* out);
   // The target could not, for now: who is to be asked next.

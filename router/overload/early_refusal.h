@@ -25,6 +25,10 @@ class EarlyRefusal {
   // Returns the level in force if the request should be refused.
   std::optional<AdmissionLevel> Refuses(core::Instant now, const Priority& priority) const;
   bool IsShedding(core::Instant now) const { return now < sheds_until_; }
+  // Also covers a short silence, which is common in a region that is overloaded.
+  bool HasShedLately(core::Instant now) const {
+    return !levels_.empty() && now < sheds_until_ + 2 * kRetryShedAfter;
+  }
 
  private:
   struct Known {

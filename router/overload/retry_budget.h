@@ -1,7 +1,8 @@
 // RetryBudget limits the retries that a client sends to a region that sheds load.
 //
-// A retry takes a token and returns it if it succeeds. Ten other successes earn one, and so does a
-// tenth of a second. It reads no clock. Not thread safe.
+// A retry takes a token and returns it if it is admitted. Ten other admitted requests earn one, and
+// so does a tenth of a second. Once the region has stopped shedding, a retry returns two tokens, so
+// that a backlog drains even over a slow link. It reads no clock. Not thread safe.
 #pragma once
 
 #include <algorithm>
@@ -24,7 +25,10 @@ class RetryBudget {
     --tokens_;
     return true;
   }
-  void Succeeded(bool was_retry) { Add(was_retry ? 1 : 0.1); }
+  void Admitted(bool was_retry, bool is_shedding) {
+    Add(was_retry ? 1 : 0.1);
+    if (was_retry && !is_shedding) Add(1);
+  }
 
  private:
   void Add(double tokens) { tokens_ = std::min(tokens_ + tokens, kTokensMax); }

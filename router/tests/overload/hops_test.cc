@@ -213,7 +213,11 @@ class ShedCallsTest : public testing::Test {
   void Start(int64_t ms, const RequestBody& body, int64_t deadline_ms = 15'000) {
     calls_.Start(At(ms), {Route::Kind::kHome, {}, kUser, {}}, body, At(deadline_ms), &out_);
   }
-  Calls calls_{{}, {{"sh", kHome, "tcp://sh:1"}}};
+  void ShedAll(int64_t ms) {
+    for (const auto& sent : std::exchange(out_.sends, {}))
+      calls_.Receive(At(ms), kHome, ShedSend(sent.number), &out_);
+  }
+  Calls calls_{{}, {{"sh", kHome, "tcp://sh:1"}, {"hk", core::Incarnation(9), "tcp://hk:1"}}};
   CallsOutput out_;
 };
 
@@ -253,8 +257,7 @@ TEST(ShedUpstreamTest, LearnsTheLevelFromAResponseThatComesTooLate) {
 
 TEST_F(ShedCallsTest, RetriesStayWithinTheBudget) {
   for (int i = 0; i < 500; ++i) Start(0, kMessage);
-  for (const auto& sent : std::exchange(out_.sends, {}))
-    calls_.Receive(At(0), kHome, ShedSend(sent.number), &out_);
+  ShedAll(0);
   Start(1500, kLaterSync);
   std::string still_shedding =
       EncodeResponse(std::exchange(out_.sends, {}).at(0).number, SyncResult{});
@@ -263,6 +266,49 @@ TEST_F(ShedCallsTest, RetriesStayWithinTheBudget) {
   calls_.Tick(At(1500), &out_);
   EXPECT_EQ(out_.sends.size(), RetryBudget::kTokensMax);
   EXPECT_EQ(calls_.in_flight(), 500U);
+}
+
+TEST_F(ShedCallsTest, TheBudgetHoldsAfterTheLevelHasExpired) {
+  for (int i = 0; i < 500; ++i) Start(0, kMessage);
+  ShedAll(0);
+  calls_.Tick(At(1500), &out_);
+  EXPECT_EQ(out_.sends.size(), RetryBudget::kTokensMax);
+}
+
+TEST_F(ShedCallsTest, ResendsToARegionThatHasJustShedStayWithinTheBudget) {
+  for (int i = 0; i < 500; ++i) Start(0, kMessage);
+  out_.sends.resize(1);
+  ShedAll(500);
+  calls_.Tick(At(1000), &out_);
+  EXPECT_EQ(std::exchange(out_.sends, {}).size(), RetryBudget::kTokensMax);
+  calls_.Tick(At(5000), &out_);
+  EXPECT_EQ(out_.sends.size(), 500U) << "a region that stays silent may have lost them";
+}
+
+TEST_F(ShedCallsTest, ACallThatIsShedOftenStaysWithItsHome) {
+  Start(0, kMessage);
+  for (int64_t ms = 0; ms < 12'000; ms += 1500) {
+    ShedAll(ms);
+    calls_.Tick(At(ms + 1500), &out_);
+    ASSERT_EQ(out_.sends.at(0).region, kHome);
+  }
+}
+
+TEST_F(ShedCallsTest, ABacklogDrainsOverASlowLinkOnceItIsAdmitted) {
+  constexpr int64_t kRoundTripMs = 200;
+  int64_t ms = 0;
+  for (const ResponseBody& body : {ResponseBody(SentAnswer{}), {Status::BadRequest("no")}}) {
+    for (int i = 0; i < 4000; ++i) Start(ms, kMessage, ms + 15'000);
+    ShedAll(ms);
+    std::map<int64_t, std::vector<CallsOutput::Send>> due;
+    for (const int64_t end = ms + 8000; ms < end; ms += 10) {
+      for (const auto& sent : due[ms])
+        calls_.Receive(At(ms), kHome, EncodeResponse(sent.number, body), &out_);
+      calls_.Tick(At(ms), &out_);
+      due[ms + kRoundTripMs] = std::exchange(out_.sends, {});
+    }
+    EXPECT_EQ(calls_.in_flight(), 0U);
+  }
 }
 
 TEST_F(ShedCallsTest, ARefusedResendLeavesTheOutcomeUnknown) {
