@@ -137,7 +137,7 @@ void Gateway::OnDone(Instant now, const replicator::Done& done, GatewayOutput* o
   if (pending.sums_up_follows) self.follow_journal.Answered(done.result.status.ok());
   if (pending.answer_of == nullptr) return;
   out->command_latencies.push_back(now - pending.since);
-  if (self.queue) self.queue->Finished(now - pending.since, done.is_confirmed);
+  if (self.queue) self.queue->Finished(now, now - pending.since, done.is_confirmed);
 
   Status status = done.result.status;
   // Its entry may lie beyond what others take over from here: nobody may count on it.

@@ -79,8 +79,8 @@ class RequestQueue {
   }
 
   // As in CommandWindow.
-  void Finished(core::Duration latency, bool was_committed) {
-    window_.Finished(latency, was_committed);
+  void Finished(core::Instant now, core::Duration latency, bool was_committed) {
+    window_.Finished(now, latency, was_committed);
   }
   // Returns when Pop should be called next, unless a request arrives or a command finishes.
   std::optional<core::Instant> NextDeadline(size_t in_progress) const {

@@ -76,6 +76,23 @@ TEST_P(OverloadControlTest, SlowDisksDoNotCloseTheCommandWindow) {
   EXPECT_GE(Settled({{3}})[0].goodput, 0.9);
 }
 
+TEST_P(OverloadControlTest, ErraticCommitsDoNotKeepItSheddingAtHalfLoad) {
+  for (const int pause_ms : {40, 60, 90, 110, 170}) {
+    server_.commit_pause = std::chrono::milliseconds(pause_ms);
+    EXPECT_GE(Settled({{3}})[0].goodput, 0.6) << pause_ms;
+    server_.Run(5000, {{0.5}});
+    EXPECT_EQ(server_.Run(1000, {{0.5}})[0].refused, 0) << pause_ms;
+  }
+}
+
+TEST_P(OverloadControlTest, LatencyFallsAgainWhenCommitsBecomeSteady) {
+  server_.commit_pause = std::chrono::milliseconds(110);
+  Settled({{3}});
+  server_.commit_pause = {};
+  server_.Run(3000, {{3}});
+  EXPECT_LE(Settled({{3}})[0].P99(), 100);
+}
+
 TEST_P(OverloadControlTest, RefusalsEndSoonAfterTheLoad) {
   Settled({{10, RequestClass::kSync}});
   server_.Run(3000, {{0.7, RequestClass::kBulk}});

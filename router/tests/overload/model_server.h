@@ -56,12 +56,15 @@ class ModelServer {
     size_t demand = 0;
     Priority priority;
     core::Instant due;
+    core::Instant started_at = {};
     core::Instant committed_at = {};
   };
   RequestQueue<Call> queue;
   bool has_control = true;
   bool is_stalled = false;
   core::Duration commit_time = std::chrono::milliseconds(2);
+  // If it is not 0, commits pause for this long, then run for 10 ms, and so on.
+  core::Duration commit_pause{0};
   size_t queued_max = 0;
 
  private:
@@ -84,17 +87,20 @@ class ModelServer {
     }
   }
   void Work() {
-    while (const auto next = queue.Pop(now_, InProgress())) {
+    while (auto next = queue.Pop(now_, InProgress())) {
+      next->request.started_at = now_;
       next->exit == QueueExit::kStart ? started_.push_back(next->request) : Refuse(next->request);
     }
     for (cpu_ = std::min(cpu_, 0.0) + kPerMs; cpu_ > 0 && !started_.empty(); started_.pop_front()) {
       committing_.emplace_back(started_.front()).committed_at = now_ + commit_time;
       --cpu_;
     }
+    const core::Duration period = commit_pause + std::chrono::milliseconds(10);
+    if (now_.time_since_epoch() % period < commit_pause) return;
     for (; !committing_.empty() && committing_.front().committed_at <= now_;
          committing_.pop_front()) {
       const Call& call = committing_.front();
-      queue.Finished(commit_time, true);
+      queue.Finished(now_, now_ - call.started_at, true);
       Outcome& outcome = outcomes_[call.demand];
       outcome.goodput += outcome.latencies_ms.emplace_back((now_ - call.due) /
                                                            std::chrono::milliseconds(1)) <= 500;
