@@ -127,7 +127,8 @@ void Calls::AskWhetherMoved(Instant now, uint64_t number, Call* call, CallsOutpu
   if (call->route.kind != Route::Kind::kHome) return;
   const Uin subject = call->route.subject;
   // Then silence only says that there is no news.
-  if (IsHeld(*call, now) && homes_.contains(subject) && !lost_.contains(call->target)) return;
+  if (call->sent && IsHeld(*call, now) && homes_.contains(subject) && !lost_.contains(call->target))
+    return;
   call->inquired = NextRegion(call->inquired);
   if (call->inquired == call->target) call->inquired = NextRegion(call->inquired);
   if (call->inquired == call->target) return;
@@ -253,7 +254,9 @@ void Calls::Retry(Instant now, CallMap::iterator at, CallsOutput* out) {
   const Call& call = at->second;
   const Priority& priority = call.priority;
   // The level expires whenever responses pause, and the whole backlog must not be sent then.
-  const bool was_shed_there = call.shed_by == call.target && !IsBlocked(call.target);
+  // A long poll would keep its token for a long time, so it needs none after the overload.
+  const bool was_shed_there = call.shed_by == call.target && !IsBlocked(call.target) &&
+                              (!IsHeld(call, now) || load.refusal.HasShedLately(now));
   const bool may_be_shed = priority.request_class != RequestClass::kOperator &&
                            (was_shed_there || load.refusal.IsShedding(now));
   if (may_be_shed && (load.refusal.Refuses(now, priority) || !load.retries.Take(now))) {
@@ -275,6 +278,11 @@ void Calls::WasShed(Instant now, CallMap::iterator at, CallsOutput* out) {
   call.sent = false;
   call.last_error = ShedError(call.priority.request_class);
   if (call.deadline <= now + kRetryShedAfter) return GiveUp(at, out);
+  // A region sheds before it checks whether it is still the home.
+  if (++call.refusals % options_.refusals_until_others == 0 &&
+      loads_[call.target].inquiries.Take(now)) {
+    AskWhetherMoved(now, at->first, &call, out);
+  }
   const auto jitter = static_cast<int64_t>(Mix(options_.seed ^ ++stats_.retries) % 128);
   const Instant due = now + kRetryShedAfter + Duration(kRetryShedAfter) / 256 * jitter;
   // Rounding lets a large backlog share its wake-ups.
@@ -391,7 +399,8 @@ void Calls::Receive(Instant now, Incarnation region, std::string_view bytes, Cal
   Load& load = loads_[region];
   load.refusal.Learn(now, call.priority, bytes, error);
   call.sent = false;
-  if (error == nullptr || !IsNotNow(error->code()))
+  call.shed_by = {};
+  if (error == nullptr || error->code() != Code::kOverloaded)
     load.retries.Admitted(call.last_error.has_value(), load.refusal.IsShedding(now));
   if (error == nullptr) {
     if (call.route.kind == Route::Kind::kHome) {
@@ -407,7 +416,7 @@ void Calls::Receive(Instant now, Incarnation region, std::string_view bytes, Cal
   if (!IsNotNow(error->code())) return Finish(at, *error, out);
   if (ShedClassOf(*error)) {
     call.shed_by = region;
-    // Shedding is no sign that the home has changed, so the other regions are not asked.
+    // The call stays with its home, because a detour would bypass the retry budget.
     if (call.route.kind != Route::Kind::kHome || call.asked_for != Incarnation()) Refused(&call);
     return WasShed(now, at, out);
   }

@@ -175,7 +175,7 @@ class Calls {
     std::optional<core::Status> last_error;
     Priority priority;
     bool may_have_run = false;       // The outcome of some attempt is unknown.
-    core::Incarnation shed_by = {};  // The region that last shed it, if any.
+    core::Incarnation shed_by = {};  // The region that shed its last attempt, if any.
   };
   using CallMap =
       std::unordered_map<uint64_t, Call>;  // by number of the last sending; never iterated
@@ -232,6 +232,7 @@ class Calls {
   struct Load {
     EarlyRefusal refusal;
     RetryBudget retries;
+    RetryBudget inquiries;  // Limits how often other regions are asked about shed users.
   };
   std::map<core::Incarnation, Load> loads_;
   // Calls that were refused in Start. Tick finishes them, so that a callback that starts another

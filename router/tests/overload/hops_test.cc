@@ -294,6 +294,44 @@ TEST_F(ShedCallsTest, ACallThatIsShedOftenStaysWithItsHome) {
   }
 }
 
+TEST_F(ShedCallsTest, FollowsAUserWhoHasLeftTheRegionThatSheds) {
+  for (int i = 0; i < 500; ++i) Start(0, kMessage);
+  for (int64_t ms = 0; ms < 4500; ms += 1500) {
+    ShedAll(ms);
+    calls_.Tick(At(ms + 1500), &out_);
+  }
+  ASSERT_EQ(out_.inquiries.size(), RetryBudget::kTokensMax);
+  const auto asked = std::exchange(out_, {}).inquiries[0];
+  AccountView moved;
+  moved.uin = kUser;
+  moved.home = asked.region;
+  moved.epoch = core::MastershipEpoch(2);
+  calls_.Receive(At(4500), asked.region, EncodeResponse(asked.number, ResolvedAnswer{moved, {}}),
+                 &out_);
+  EXPECT_EQ(out_.sends.at(0).region, asked.region);
+}
+
+TEST_F(ShedCallsTest, LongPollsResumeAlthoughNoResponseReturnsTheirTokens) {
+  for (int i = 0; i < 500; ++i)
+    calls_.Start(At(0), {Route::Kind::kHome, {}, kUser, At(60'000)}, kLaterSync, At(70'000), &out_);
+  ShedAll(0);
+  calls_.Tick(At(1500), &out_);
+  calls_.Tick(At(3000), &out_);
+  EXPECT_EQ(out_.sends.size(), 500U);
+}
+
+TEST_F(ShedCallsTest, AnEarlierRefusalDoesNotHideALaterError) {
+  for (int i = 0; i < 500; ++i) Start(0, kLaterSync, 2000);
+  ShedAll(0);
+  for (int64_t ms = 1000; ms <= 2000; ms += 10) {
+    calls_.Tick(At(ms), &out_);
+    for (const auto& sent : std::exchange(out_.sends, {}))
+      calls_.Receive(At(ms), sent.region, EncodeResponse(sent.number, Status::NoQuorum("")), &out_);
+  }
+  ASSERT_EQ(out_.finished.size(), 500U);
+  for (const auto& call : out_.finished) ASSERT_EQ(call.answer.status().code(), Code::kNoQuorum);
+}
+
 TEST_F(ShedCallsTest, ABacklogDrainsOverASlowLinkOnceItIsAdmitted) {
   constexpr int64_t kRoundTripMs = 200;
   int64_t ms = 0;
