@@ -305,7 +305,7 @@ TEST_F(ShedCallsTest, FollowsAUserWhoHasLeftTheRegionThatSheds) {
   AccountView moved;
   moved.uin = kUser;
   moved.home = asked.region;
-  moved.epoch = core::MastershipEpoch(2);
+  moved.epoch = core::MastershipEpoch{0, 2};
   calls_.Receive(At(4500), asked.region, EncodeResponse(asked.number, ResolvedAnswer{moved, {}}),
                  &out_);
   EXPECT_EQ(out_.sends.at(0).region, asked.region);
