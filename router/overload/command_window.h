@@ -35,8 +35,8 @@ class CommandWindow {
   core::Duration fastest_ = core::Duration::max();
 
   core::Instant committed_at_;
-  core::Duration longest_pause_{
-      0};                          // Between two commits in this interval, with a command waiting.
+  // The longest time in this interval that a command waited while none was committed.
+  core::Duration longest_pause_{0};
   int with_pause_ = 0;             // Consecutive intervals that had a long pause.
   core::Duration usual_pause_{0};  // The shortest of those pauses.
   core::Duration for_pauses_{0};   // The latency that is allowed because of them.
