@@ -40,6 +40,8 @@ COPY scripts/install-deps.sh /src/scripts/
 RUN /src/scripts/install-deps.sh
 COPY . /src
 WORKDIR /src
+# A mirror for npm, which installs the console's chart library.
+ARG npm_config_registry
 RUN cmake --preset release --log-level=WARNING \
  && cmake --build build --target homeport homeportd homeport-wan \
  && mkdir /programs \

@@ -55,7 +55,8 @@ if [ "${1:-}" = --prebuilt ]; then
   build $labels -t homeport:latest -t "homeport:$version" -f docker/prebuilt/Dockerfile "$work"
 else
   echo "image.sh: compiling inside, which takes several minutes on two processors" >&2
-  build --build-arg PACKAGES $labels --target runtime -t homeport:latest -t "homeport:$version" -f docker/Dockerfile .
+  build --build-arg PACKAGES --build-arg npm_config_registry $labels --target runtime \
+    -t homeport:latest -t "homeport:$version" -f docker/Dockerfile .
 fi
 # Who asks for more packages asks for their size, too.
 megabytes_limit=150

@@ -148,6 +148,8 @@ def main() -> None:
         stage_notices(dev_root, version, CODE_IN_LIBRARIES)
         stage_programs(main_root, programs)
         stage_notices(main_root, version, CODE_IN_PROGRAMS)
+        write(main_root / "usr/share/doc/homeport/third-party/uplot.gz",
+              compressed((arguments.build / "cli/console/uPlot.LICENSE.txt").read_bytes()))
         icu = icu_package(main_root / "usr/bin/homeportd")
         fields = {"version": version, "maintainer": MAINTAINER, "icu": icu,
                   "architecture": output_of("dpkg", "--print-architecture"),

@@ -13,6 +13,9 @@ packages="
   libgtest-dev libgmock-dev
   $*
 "
+# npm installs the console's chart library. A Node.js from elsewhere brings its own npm, which
+# conflicts with Debian's.
+command -v npm >/dev/null || packages="$packages ca-certificates nodejs npm"
 
 if ! command -v dpkg-query >/dev/null 2>&1; then
   echo "install-deps.sh: this is no Debian: install these packages' likes by hand:" $packages >&2

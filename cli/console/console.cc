@@ -99,9 +99,9 @@ void SendFile(const std::string& name, const std::string& assets, httplib::Respo
                                                            {"txt", "text/plain"}};
   const auto type = types.find(name.substr(name.rfind('.') + 1));
   std::optional<std::string> content(EmbeddedFile(name));
-  if (!assets.empty()) {
+  if (!assets.empty()) {  // A file that the directory lacks, such as uPlot, comes from the program.
     const Result<std::string> read = core::ReadFile(assets + '/' + name);
-    content = read.ok() ? std::optional(*read) : std::nullopt;
+    if (read.ok()) content = *read;
   }
   response->status = content && type != types.end() ? 200 : 404;
   if (response->status == 200) response->set_content(*content, type->second + "; charset=utf-8");
