@@ -21,6 +21,12 @@ class TreeTest(unittest.TestCase):
         path.write_text(text)
         return path
 
+    def program(self, name, commands):
+        """Makes the shell script bin/NAME, which stands in for a tool."""
+        path = self.write(f"bin/{name}", f"#!/bin/sh\n{commands}\n")
+        path.chmod(0o755)
+        return path
+
     def script(self, name, *arguments, **options):
         """Runs a script of the project and returns its exit code and all that it printed."""
         done = subprocess.run([sys.executable, PROJECT / "scripts" / name, *arguments], text=True,
