@@ -4,11 +4,11 @@ BUILD := build
 JOBS := $(shell nproc)
 # Tests with random worlds also take some seeds that come from the commit.
 export HOMEPORT_COMMIT_SEED := $(shell printf '%d' "0x$$(git rev-parse --short=7 HEAD 2>/dev/null || echo 1)")
-SOURCES = $(shell git ls-files -co --exclude-standard '*.h' '*.cc')
+SOURCES = $(shell git ls-files -co --exclude-standard '*.h' '*.cc' ':!tests/compat/7e245da')
 LINTERS := clang-tidy eslint flake8 mypy node-typescript
 
 .DEFAULT_GOAL := help
-.PHONY: help deps configure build demo sim fuzz bench check format format-check lint clean
+.PHONY: help deps configure build demo sim fuzz bench check format format-check lint analyze clean
 
 help:  ## This list
 	@awk -F ':.*##' '/^[a-z-]+:.*##/ {printf "  make %-17s%s\n", $$1, $$2}' Makefile
@@ -25,12 +25,8 @@ build: configure  ## build/bin/homeport, homeportd, and homeport-wan for tests
 demo: build  ## Three regions on this machine, a story through them, and a check
 	@$(BUILD)/bin/homeport demo
 
-.PHONY: node-deps sdk chat
-# A Node.js from elsewhere brings its own npm, which conflicts with Debian's.
-node-deps: deps
-	@command -v npm >/dev/null || scripts/install-deps.sh ca-certificates nodejs npm
-
-sdk: node-deps  ## The TypeScript SDK, in sdk/typescript/dist
+.PHONY: sdk chat
+sdk: deps  ## The TypeScript SDK, in sdk/typescript/dist
 	@sdk/typescript/scripts/build.sh
 
 chat: build sdk  ## The web chat on a temporary cluster of two regions
@@ -48,7 +44,10 @@ deb: build  ## The Debian 12 packages homeport and libhomeport-dev, in build/pac
 # A regular expression: run the tests whose names match it, whatever their tier.
 TESTS :=
 RUN_TESTS = scripts/run_tests.py --filter '$(TESTS)'
-RELEASE := 9b9a805
+# Files and folders: lint only these.
+FILES :=
+LINT = scripts/lint.py --build $(BUILD) $(FILES)
+SUBMAKE = $(MAKE) --no-print-directory --jobs=1
 
 test-deps: sdk
 	@scripts/install-deps.sh chromium chromium-driver curl etcd-client etcd-server iproute2 jq \
@@ -58,15 +57,27 @@ test-deps: sdk
 test-programs: configure test-deps
 	@cmake --build $(BUILD) --parallel $(JOBS)
 
-test: test-programs  ## The fast tier, which CI runs; TESTS=REGEX runs only the tests that match
-	@$(if $(TESTS),,scripts/lint.py --build $(BUILD))
+# clang-tidy gets the processor time that the tests leave, and has ended before the tests that count
+# real seconds begin. The other linters come first: `npm ci` replaces modules that tests load.
+test:  ## The fast tier, which CI runs; TESTS=REGEX runs only the tests that match
+ifeq ($(TESTS),)
+	@scripts/phases.py \
+	  --require packages "$(SUBMAKE) test-deps" \
+	  --require linters "$(LINT) --tidy no" \
+	  --require programs "$(SUBMAKE) build" \
+	  --require "test programs" "cmake --build $(BUILD) --parallel $(JOBS)" \
+	  --background clang-tidy "$(LINT) --tidy only" \
+	  --check "parallel tests" "$(RUN_TESTS) fast --build $(BUILD) --part parallel" \
+	  --check "serial tests" "$(RUN_TESTS) fast --build $(BUILD) --part serial"
+else
+	@$(SUBMAKE) test-programs
 	@$(RUN_TESTS) fast --build $(BUILD)
+endif
 
-# The parts run one after the other, and a failure does not stop the later ones.
-test-all:  ## Everything: lint, the four targets below, runbooks and every target named *-test
-	@$(MAKE) --no-print-directory --keep-going --jobs=1 lint test-release test-fuzz test-asan test-tsan \
-	  runbooks upgrade-test deb-test deployment-test install-test helm-test docker-test \
-	  FROM=$(RELEASE) SCENARIOS=all
+ALL_TESTS := analyze test-release test-fuzz test-asan test-tsan models-test runbooks upgrade-test \
+  deb-test deployment-test install-test helm-test docker-test
+test-all:  ## Everything: analyze, the four targets below, runbooks and every target named *-test
+	@scripts/phases.py $(foreach part,$(ALL_TESTS),--check $(part) "$(SUBMAKE) $(part) SCENARIOS=all")
 
 test-release: test-programs  ## The fast and the slow tests of the release build
 	@$(RUN_TESTS) all --build $(BUILD)
@@ -81,6 +92,16 @@ test-asan test-tsan: test-%: test-deps
 	@cmake --preset $* --log-level=WARNING
 	@cmake --build build-$* --parallel $(JOBS)
 	@$(RUN_TESTS) core --build build-$*
+
+MODELS := $(patsubst tests/%.cpp,$(BUILD)/%,$(wildcard tests/models/*.cpp))
+$(BUILD)/models/%: tests/models/%.cpp | deps
+	@mkdir -p $(@D)
+	$(CXX) -O2 -std=c++17 -w $< -o $@
+
+.PHONY: models-test
+models-test: $(MODELS)  ## The protocol models, with all their rules and with single rules left out
+	@scripts/phases.py --check "C++ models" "tests/models/check_programs.py $(BUILD)/models" \
+	  --check "node models" "timeout --foreground --verbose 30m tests/models/nodes/check.py"
 
 SEEDS := 1000
 sim: configure  ## Simulated worlds of the quorum queue: SEEDS=1000
@@ -111,18 +132,18 @@ bench: build  ## Homeport beside PostgreSQL, Redis and NATS, and under overload:
 	@cmake --build $(BUILD) --parallel $(JOBS) --target bare_quorum
 	@bench/compare.py --bin $(BUILD)/bin --results $(BUILD)/bench.json --chart $(BUILD)/bench.svg $(BENCH)
 
-# What the programs are not made of.
-NO_SOURCES := ':!*.md' ':!*.py' ':!*/tests/*' ':!tests' ':!docs' ':!docker' ':!scripts' ':!.*' \
-  ':!Makefile' ':!sdk' ':!examples'
-# The last commit whose programs are not this tree's: to upgrade from the same ones shows nothing.
-FROM = $(or $(shell git rev-list --first-parent HEAD | while read -r commit; do \
-  git diff --quiet $$commit -- $(NO_SOURCES) || { echo $$commit; break; }; done), \
-  $(error no commit here has other programs: fetch more history, or say FROM=COMMIT))
+# The commits to upgrade from: by default, every release. Each is built in build-from/COMMIT.
+FROM := 9b9a805 7e245da
+FROM_COMMITS = $(foreach name,$(FROM),$(or $(shell git rev-parse -q --verify --short=7 '$(name)^{commit}'), \
+  $(error $(name) is not a commit of this clone: fetch more history, or say FROM=COMMIT)))
 .PHONY: upgrade-test
-upgrade-test: build  ## A rolling upgrade from an earlier commit's programs, under traffic: FROM=COMMIT
-	@scripts/build-commit.sh $(FROM) build-from
-	@python3 tests/scenarios/run.py --upgrade-from build-from/bin docker/scenarios/rolling_restart.toml
-	@HOMEPORT_BIN=$(CURDIR)/build/bin HOMEPORT_OLD_BIN=$(CURDIR)/build-from/bin \
+upgrade-test: build  ## A rolling upgrade from each release, under traffic; or FROM=COMMIT
+	@scripts/phases.py $(foreach commit,$(FROM_COMMITS),--check "from $(commit)" "$(SUBMAKE) upgrade-from-$(commit)")
+
+upgrade-from-%:
+	@scripts/build-commit.sh $* build-from/$*
+	@python3 tests/scenarios/run.py --upgrade-from build-from/$*/bin docker/scenarios/rolling_restart.toml
+	@HOMEPORT_BIN=$(CURDIR)/build/bin HOMEPORT_OLD_BIN=$(CURDIR)/build-from/$*/bin \
 	  python3 -B tests/e2e/upgrade_test.py from_release
 
 .PHONY: runbooks
@@ -178,9 +199,12 @@ endif
 # With the image that docker-test has made. FROM is built here, and runs in the containers.
 .PHONY: docker-upgrade-test
 docker-upgrade-test:
-	@scripts/build-commit.sh $(FROM) build-from
-	@$(ENGINE) run python3 tests/scenarios/run.py --backend docker --out scenario-runs/upgrade \
-	  --upgrade-from build-from/bin docker/scenarios/rolling_restart.toml
+	@$(SUBMAKE) $(FROM_COMMITS:%=docker-upgrade-from-%)
+
+docker-upgrade-from-%:
+	@scripts/build-commit.sh $* build-from/$*
+	@$(ENGINE) run python3 tests/scenarios/run.py --backend docker --out scenario-runs/upgrade-$* \
+	  --upgrade-from build-from/$*/bin docker/scenarios/rolling_restart.toml
 
 check: format-check test  ## The format of all sources, and the fast tier
 
@@ -190,10 +214,13 @@ format:  ## Format all sources
 format-check: deps
 	@clang-format --dry-run --Werror $(SOURCES)
 
-lint: configure node-deps  ## Linters and type checkers, on the files that are newer than the release
+lint:  ## Linters and type checkers, on the files newer than release 9b9a805; or FILES="PATH ..."
+analyze:  ## The same with clang-tidy's path-sensitive analyzer, which is much slower
+lint analyze: configure
 	@scripts/install-deps.sh $(LINTERS)
 	@cmake --build $(BUILD) --parallel $(JOBS) --target schemas
-	@scripts/lint.sh && scripts/check_layers.py && scripts/lint.py --build $(BUILD)
+	@scripts/lint.sh && scripts/check_layers.py && $(LINT) $(if $(filter analyze,$@),--analyze)
 
 clean:  ## Remove what was built
-	@rm -rf $(BUILD) $(addprefix sdk/typescript/,build dist node_modules) examples/node_modules
+	@rm -rf $(BUILD) $(addprefix sdk/typescript/,build dist node_modules) examples/node_modules \
+	  cli/console/node_modules

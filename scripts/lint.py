@@ -1,27 +1,26 @@
 #!/usr/bin/env python3
 """Runs the linters and type checkers on every file that did not exist in release 9b9a805.
 
-    lint.py [--root DIR] [--build DIR]
+    lint.py [--root DIR] [--build DIR] [--tidy yes|no|only] [--analyze] [PATH...]
 
 C++ gets clang-format and clang-tidy. Python gets flake8 and, outside of tests, mypy. A TypeScript
 file gets the scripts `lint` and `typecheck` of its npm package. JavaScript below a jsconfig.json
-gets ESLint and tsc. Vendored files are skipped. cmake/released_sources.tsv lists the older files.
+gets ESLint and tsc. cmake/released_sources.tsv lists the older files.
 clang-tidy needs the generated headers of the build directory, and its clean results are cached
 under $XDG_CACHE_HOME/homeport/clang-tidy.
 """
 
 import argparse
-import hashlib
 import os
-import re
 import subprocess
 import sys
 import tempfile
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from clang_tidy import ClangTidy
+
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "homeport"
-VENDORED = ("cli/console/uPlot.", "cli/console/web/uPlot.")
+RECORDINGS = "tests/compat/7e245da/"  # These files must stay as the release wrote them.
 
 
 def output_of(*command: str) -> str:
@@ -30,6 +29,7 @@ def output_of(*command: str) -> str:
 
 def passes(*command: str, name: str = "") -> bool:
     """Runs a checker and prints what it said if it fails."""
+    print(f"lint: running {name or command[0]}", flush=True)
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     if done.returncode != 0:
         print(f"{done.stdout}lint: {name or command[0]} failed", flush=True)
@@ -44,57 +44,12 @@ def new_files() -> list[str]:
         names = output_of("git", f"--git-dir={empty}", "--work-tree=.",
                           "ls-files", "-z", "--others", "--exclude-standard")
     return sorted(name for name in set(names.split("\0")) - released
-                  if Path(name).is_file() and not name.startswith(VENDORED))
-
-
-class ClangTidy:
-    """Checks new sources, and each new header as a part of a new source or else by itself."""
-
-    def __init__(self, files: list[str], build: str) -> None:
-        self.files = files
-        self.flags = [
-            "-x", "c++", "-std=c++20", "-I.", "-isystem", f"{build}/schemas",
-            "-I", f"{build}/released_headers", "-DHOMEPORT_PLANTED_BUGS",
-            '-DHOMEPORT_SOURCE_DIR="."', '-DTEST_SERVER=""']
-        self.settings = output_of("clang-tidy", "--version") + Path(".clang-tidy").read_text()
-
-    def inputs_of(self, unit: str) -> list[str]:
-        """Returns the unit and all headers that it includes, directly or not."""
-        rule = output_of("c++", "-M", "-w", *self.flags, unit)
-        return [os.path.normpath(name) for name in rule.split()[1:] if name != "\\"]
-
-    def check(self, unit: str, inputs: list[str]) -> bool:
-        checked = sorted(set(inputs) & set(self.files))
-        headers = "|".join(map(re.escape, checked))
-        command = ["clang-tidy", "--quiet", f"--header-filter=({headers})$", unit,
-                   "--", "-Wno-pragma-once-outside-header", *self.flags]
-        digest = hashlib.sha256(repr((self.settings, command)).encode())
-        for name in inputs:
-            digest.update(Path(name).read_bytes())
-        clean = CACHE / "clang-tidy" / digest.hexdigest()
-        if not clean.exists():
-            if not passes(*command):
-                return False
-            clean.parent.mkdir(parents=True, exist_ok=True)
-            clean.touch()
-        return True
-
-    def run(self) -> bool:
-        units = {name: self.inputs_of(name) for name in self.files if name.endswith(".cc")}
-        for name in self.files:
-            if not any(name in inputs for inputs in units.values()):
-                units[name] = self.inputs_of(name)
-        with ThreadPoolExecutor(os.cpu_count()) as pool:
-            return all(list(pool.map(self.check, units, units.values())))
-
-
-def check_cpp(files: list[str], build: str) -> bool:
-    return all([passes("clang-format", "--dry-run", "--Werror", *files),
-                ClangTidy(files, build).run()])
+                  if Path(name).is_file() and not name.startswith(RECORDINGS))
 
 
 def check_python(files: list[str]) -> bool:
-    sources = [name for name in files if "tests" not in Path(name).parts]
+    sources = [name for name in files
+               if "tests" not in Path(name).parts or name.startswith("tests/models/")]
     return all([passes("flake8", "--max-line-length=100", *files),
                 not sources or passes("mypy", "--strict", "--follow-imports=silent",
                                       f"--cache-dir={CACHE / 'mypy'}", *sources)])
@@ -108,7 +63,8 @@ def check_typescript(files: list[str]) -> bool:
             print(f"lint: {name} belongs to no npm package, so nothing checks it")
             return False
         packages.add(str(package))
-    return all([passes("npm", "--prefix", package, *step) for package in sorted(packages)
+    return all([passes("npm", "--prefix", package, *step, name=f"npm {' '.join(step)} in {package}")
+                for package in sorted(packages)
                 for step in (["ci"], ["run", "lint"], ["run", "typecheck"])])
 
 
@@ -123,6 +79,8 @@ def check_javascript(files: list[str]) -> bool:
     eslint = ["env", "NODE_PATH=/usr/share/nodejs", "eslint", "--format=unix"]
     configs = sorted({str(jsconfig_of(name)) for name in files})
     return all([passes(*eslint, *files, name="eslint"),
+                *(passes("npm", "--prefix", os.path.dirname(config), "ci") for config in configs
+                  if Path(config).with_name("package-lock.json").exists()),
                 *(passes("tsc", "--project", config) for config in configs)])
 
 
@@ -130,16 +88,31 @@ def main() -> int:
     parser = argparse.ArgumentParser(description="Lint the files that are newer than the release.")
     parser.add_argument("--root", default=Path(__file__).resolve().parent.parent)
     parser.add_argument("--build", default="build", help="relative to the root")
+    parser.add_argument("--tidy", choices=("yes", "no", "only"), default="yes",
+                        help="whether to run clang-tidy, which takes most of the time")
+    parser.add_argument("--analyze", action="store_true",
+                        help="add clang-tidy's path-sensitive analyzer, which is much slower")
+    parser.add_argument("paths", nargs="*", metavar="PATH",
+                        help="check only these files and folders, relative to the root")
     arguments = parser.parse_args()
     os.chdir(arguments.root)
-    files = new_files()
+    paths = [os.path.relpath(path) for path in arguments.paths or ["."]]
+    if missing := [path for path in paths if not os.path.exists(path) or path.startswith("..")]:
+        parser.error(f"not in the project: {' '.join(missing)}")
+    files = [name for name in new_files() if any(map(Path(name).is_relative_to, paths))]
+    if arguments.tidy == "only":
+        files = [name for name in files if name.endswith((".h", ".cc"))]
     cpp, python, typescript = ([name for name in files if name.endswith(suffixes)]
                                for suffixes in ((".h", ".cc"), (".py",), (".ts", ".tsx")))
+    typescript = [name for name in typescript if not (name.endswith(".d.ts") and jsconfig_of(name))]
     javascript = [name for name in files if name.endswith(".js") and jsconfig_of(name)]
-    clean = all([not cpp or check_cpp(cpp, arguments.build),
+    clean = all([not cpp or arguments.tidy == "only"
+                 or passes("clang-format", "--dry-run", "--Werror", *cpp),
                  not python or check_python(python),
                  not javascript or check_javascript(javascript),
                  check_typescript(typescript)])
+    if cpp and arguments.tidy != "no":
+        clean &= ClangTidy(cpp, arguments.build, CACHE / "clang-tidy", arguments.analyze).run()
     print(f"lint: {len(cpp)} C++, {len(python)} Python, {len(javascript)} JavaScript and "
           f"{len(typescript)} TypeScript files: " + ("clean" if clean else "FAILED"))
     return 0 if clean else 1

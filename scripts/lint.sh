@@ -9,18 +9,19 @@ if ! git rev-parse --is-inside-work-tree >/dev/null; then
   exit 77
 fi
 
+no_recordings=':!tests/compat/7e245da'
 failed=0
 complain() {
   echo "lint: $1" >&2
   failed=1
 }
 
-if found=$(git ls-files '*.h' | xargs grep -L '^#pragma once'); [ -n "$found" ]; then
+if found=$(git ls-files '*.h' "$no_recordings" | xargs grep -L '^#pragma once'); [ -n "$found" ]; then
   complain "headers without #pragma once: $found"
 fi
 
 # clang-format leaves comments alone, also long ones.
-if found=$(git grep -nE '^.{101,}$' -- '*.h' '*.cc' | grep -v 'R"('); then
+if found=$(git grep -nE '^.{101,}$' -- '*.h' '*.cc' "$no_recordings" | grep -v 'R"('); then
   complain "lines of more than 100 columns:
 $found"
 fi

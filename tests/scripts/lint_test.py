@@ -19,12 +19,12 @@ class LintTest(TreeTest):
         self.write(".gitignore", "/cache/\n")
         self.write("cmake/released_sources.tsv", "old.h\tmoved/old.h\nold.py\told.py\n")
 
-    def lint(self):
-        return self.script("lint.py", "--root", self.root,
+    def lint(self, *arguments):
+        return self.script("lint.py", "--root", self.root, *arguments,
                            env={**os.environ, "XDG_CACHE_HOME": str(self.root / "cache")})
 
-    def assert_finds(self, complaint):
-        code, said = self.lint()
+    def assert_finds(self, complaint, *arguments):
+        code, said = self.lint(*arguments)
         self.assertEqual(code, 1, said)
         self.assertIn(complaint, said)
 
@@ -46,6 +46,23 @@ class LintTest(TreeTest):
     def test_checks_a_header_that_no_new_source_includes(self):
         self.write("tests/new.h", BUGPRONE)
         self.assert_finds("bugprone-integer-division")
+
+    def test_finds_a_mistake_in_any_source_of_a_batch(self):
+        clean, bugprone = (text.replace("#pragma once\n\ninline", "static")
+                           for text in (CLEAN, BUGPRONE))
+        for name in ("a/x.cc", "a/y.cc"):
+            self.write(name, clean)
+        code, said = self.lint()
+        self.assertEqual(code, 0, said)
+        self.assertNotIn("do not compile together", said)
+        for name in ("a/x.cc", "a/y.cc"):
+            self.write(name, bugprone)
+            self.assert_finds(f"{name}:2:")
+
+    def test_the_analyzer_follows_the_paths_of_every_source(self):
+        self.write("a/x.cc", "int x;\n")
+        self.write("a/y.cc", "int Read() {\n  int* at = nullptr;\n  return *at;\n}\n")
+        self.assert_finds("clang-analyzer-core.NullDereference", "--analyze")
 
     def test_checks_the_format(self):
         self.write("new.cc", "int  badly_formatted;\n")

@@ -40,6 +40,12 @@ class TiersTest(TreeTest):
             self.assertIn("quick", run)
             self.assertLess(len(run), len(SLOW))
 
+    def test_the_two_parts_make_up_the_tier(self):
+        with open(self.root / "CTestTestfile.cmake", "a") as tests:
+            tests.write("set_tests_properties(quick PROPERTIES RUN_SERIAL TRUE)\n")
+        self.assertEqual(self.ran("all", "--part", "serial"), {"quick"})
+        self.assertEqual(self.ran("all", "--part", "parallel"), SLOW)
+
     def test_a_filter_reaches_every_tier(self):
         self.assertEqual(self.ran("fast", "--filter", "w[35]"), {"slow3", "slow5"})
 
@@ -61,6 +67,38 @@ class TiersTest(TreeTest):
     def test_a_failing_test_fails_the_run(self):
         self.write("CTestTestfile.cmake", "add_test(broken false)\n")
         self.assertNotEqual(self.script("run_tests.py", "fast", "--build", self.root)[0], 0)
+
+
+class SuitesTest(TreeTest):
+    def setUp(self):
+        super().setUp()
+        program = self.program("gtest", 'echo "${1#*=}" >> calls')
+        tests = {"A.x": "", "A.y": "", "A.slow": "LABELS slow", "A.off": "DISABLED TRUE", "B.x": ""}
+        self.write("CTestTestfile.cmake", "".join(
+            f"add_test({name} {program} --gtest_filter={name} --gtest_also_run_disabled_tests)\n"
+            f"set_tests_properties({name} PROPERTIES SKIP_REGULAR_EXPRESSION SKIPPED {more})\n"
+            for name, more in tests.items()))
+
+    def processes(self, *arguments):
+        calls = self.write("calls", "")
+        code, said = self.script("run_tests.py", *arguments, "--build", self.root)
+        self.assertEqual(code, 0, said)
+        return sorted(calls.read_text().split())
+
+    def test_the_chosen_core_tests_of_a_suite_share_a_process(self):
+        self.assertEqual(self.processes("all", "--filter", "x"), ["A.x", "B.x"])
+        self.assertEqual(self.processes("core"), ["A.x:A.y", "B.x"])
+        self.assertEqual(self.processes("all"), ["A.slow", "A.x:A.y", "B.x"])
+
+    def test_a_skipped_test_is_reported_and_hides_no_failure(self):
+        skip = r"printf 'a.cc:1: Skipped\nno root\n[  SKIPPED ] A.x (0 ms)\n'"
+        arguments = ("run_tests.py", "all", "--filter", "A.[xy]", "--build", self.root)
+        self.program("gtest", skip)
+        self.assertIn("Skipped A.x: no root", self.script(*arguments)[1])
+        self.program("gtest", skip + "; echo why; echo '[  FAILED  ] A.y'; seq 50; false")
+        code, said = self.script(*arguments)
+        self.assertNotEqual(code, 0)
+        self.assertIn("why", said.split("A.* ended with:")[1])
 
 
 class SkipTest(unittest.TestCase):
