@@ -274,6 +274,7 @@ void Node::Impl::On(EndOfTurn& event) {
   if (must_look || now >= beat_at || IsDue(peers.NextExpiry(looked_at.value_or(now)), now)) Look();
   LookAtRounds();
   watch.EndOfTurn(now, out);
+  CheckInvariants();
 }
 
 void Node::Impl::FeedRegion() {
@@ -298,6 +299,8 @@ void Node::Impl::LookAtRole(ShardId shard) {
 void Node::Impl::Open(ShardId shard) {
   CHECK(spare.has_value(), "a stream is opened with a grant", shard);
   Shard& state = shards[shard.value()];
+  CHECK(spare->epoch > state.epoch || HOMEPORT_PLANTED("spare-grant-reused"),
+        "a grant opens a stream at most once", shard, spare->epoch, state.epoch);
   state.epoch = spare->epoch;
   if (state.term == WriterEpoch()) {
     state.term = spare->epoch;
@@ -442,6 +445,7 @@ void Node::Impl::Trim() {
       through = std::min(through, copy->shards[shard.value()].flushed);
       relay_through = std::min(relay_through, copy->shards[shard.value()].relay_flushed);
     }
+    CheckTrim(shard, through, relay_through);
     StepRegion(TrimOwnStream{shard, through});
     RelayOf(shard).Trim(relay_through);
   }

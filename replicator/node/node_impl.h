@@ -1,4 +1,5 @@
-// The state of a Node. node.cc has its events and turns, and node_status.cc describes it.
+// The state of a Node. node.cc has its events and turns, node_status.cc describes it, and
+// node_invariants.cc checks it.
 #pragma once
 
 #include <map>
@@ -32,6 +33,9 @@ struct Node::Impl {
     std::vector<KeptIntents> kept;
     Seq kept_at;
     Instant move_by;  // A planned move to this node waits no longer than this.
+    // The stream's position and the relay stream's view, as of the last CheckInvariants.
+    Seq checked_applied;
+    FailoverView checked_view;
   };
 
   Impl(NodeOptions o, core::Store* store, RegionRecord r);
@@ -73,6 +77,10 @@ struct Node::Impl {
   void Trim();
   void LookAtCopies(const std::vector<const Heartbeat*>& alive);
   void TakeKept(const std::vector<const Heartbeat*>& others);
+
+  // ---- Invariants. Each of these aborts if one is broken.
+  void CheckInvariants();
+  void CheckTrim(ShardId shard, Seq through, Seq relay_through) const;
 
   // ---- Descriptions.
   StreamId StreamOf(ShardId shard) const { return {options.region.self, shard}; }
