@@ -1,4 +1,4 @@
-// The event loop of a node: a Node, a Dispatcher and a Responder on top of HostLoop.
+// The event loop of a node: HostLoop with the sockets, files and threads that a NodeLoop needs.
 #pragma once
 
 #include <memory>

@@ -1,3 +1,3 @@
 homeport_folder(
-  USES quorum_queue/server quorum_queue/keeper replicator/relay replicator/node router/gateway router/front
+  USES quorum_queue/server quorum_queue/keeper replicator/relay router/nodes router/front
        daemon/coordination daemon/bootstrap daemon/health daemon/upkeep)

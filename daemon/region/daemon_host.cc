@@ -18,7 +18,10 @@ class DaemonHost final : public HostLoop {
   DaemonHost(core::Context& context, HostParts parts)
       : HostLoop(context, std::move(parts)),
         region_(RegionOptionsOf(config_, self_.incarnation), &rows_, std::move(directory_.grants),
-                directory_.relay->ends_at_open()) {}
+                directory_.relay->ends_at_open()),
+        daemon_loop_(this) {
+    loop_ = &daemon_loop_;
+  }
 
   Status Start(core::Context& context) {
     RETURN_IF_ERROR(groups_.Begin(directory_.keeper_grant, directory_.grant_store->last_group()));
@@ -36,28 +39,43 @@ class DaemonHost final : public HostLoop {
   }
 
  private:
-  void Step(Instant now, replicator::RegionEvent event) override {
-    region_.Step(now, std::move(event), &effects_);
-  }
+  class DaemonLoop final : public RegionLoop {
+   public:
+    explicit DaemonLoop(DaemonHost* host)
+        : RegionLoop(host->OptionsOfGateway(), &host->rows_, host), host_(host) {}
+
+   private:
+    void Step(Instant now, replicator::RegionEvent event) override {
+      host_->region_.Step(now, std::move(event), &effects_);
+    }
+    std::optional<Instant> MachineDeadline() const override {
+      return host_->region_.NextDeadline();
+    }
+    void ReadRelay(Instant, const GatewayOutput::RelayRead& wanted) override {
+      host_->ReadRelayLog(wanted);
+    }
+    bool ready() const override { return host_->region_.ready(); }
+    replicator::RegionStatus Status() const override { return host_->region_.Status(); }
+
+    DaemonHost* const host_;
+  };
+
   void SeeTakeovers(Instant now, core::TakeoverState state) override {
-    Step(now, replicator::TakeoverStateKnown{std::move(state)});
+    loop_->Step(now, replicator::TakeoverStateKnown{std::move(state)});
   }
-  std::optional<Instant> NextDeadline() const override { return region_.NextDeadline(); }
-  replicator::RegionStatus RegionStatus() const override { return region_.Status(); }
   const replicator::RegionStats& Stats() const override { return region_.stats(); }
-  bool AdmitsAll() const override { return region_.ready(); }
   bool IsReady(const replicator::RegionStatus&) const override { return region_.ready(); }
 
   void BeginTurn(Instant now) override {
     fence_->Turn();
-    if (auto grant = groups_.TakeDue(now)) Step(now, replicator::Regrant{std::move(*grant)});
+    if (auto grant = groups_.TakeDue(now)) loop_->Step(now, replicator::Regrant{std::move(*grant)});
   }
   void Receive(Instant now, const core::PeerId& from, core::Frames* frames) override {
     // A request is one frame. Anything else is as malformed as no bytes at all.
     const std::optional<ClientPeer> peer = ClientPeerOf(from);
     const bool is_sound = peer && frames->size() == 1;
-    gateway_.Receive(now, peer.value_or(ClientPeer()), clients_->caller().get(),
-                     is_sound ? frames->front().view() : "", &output_);
+    loop_->gateway().Receive(now, peer.value_or(ClientPeer()), clients_->caller().get(),
+                             is_sound ? frames->front().view() : "", loop_->output());
   }
   core::Health Look(Instant, const replicator::RegionStatus& status, core::Health ready) override {
     keeper_->SetWriters(OpenWritersOf(self_.incarnation, status));
@@ -73,6 +91,7 @@ class DaemonHost final : public HostLoop {
   Status MarkRegionOver(const std::string& why) override { return MarkOver(directory_.dir, why); }
 
   replicator::Region region_;
+  DaemonLoop daemon_loop_;
 };
 
 }  // namespace

@@ -1,8 +1,8 @@
 // HostLoop is the event loop that a region's daemon and a region's node have in common.
 //
-// It owns the row store, the gateway, the sockets and the background threads, and carries out the
-// effects of a protocol machine. A subclass owns that machine: a Region in daemon_host.cc, and a
-// Node in daemon/node/node_host.cc. The methods are defined in region_host.cc and host_requests.cc.
+// It owns the row store, the sockets and the background threads, and is the environment of a
+// RegionLoop. A subclass owns that loop: see daemon_host.cc and daemon/node/node_host.cc. The
+// methods are defined in region_host.cc and host_requests.cc.
 //
 // Not thread safe, except for what its HTTP threads call.
 #pragma once
@@ -17,7 +17,6 @@
 
 #include "core/io/clock.h"
 #include "core/io/wakeup.h"
-#include "core/messaging/views/janitor.h"
 #include "core/net/zmtp_router.h"
 #include "core/os/http.h"
 #include "core/store/buffered_store.h"
@@ -42,7 +41,7 @@
 #include "quorum_queue/keeper/queue_keeper.h"
 #include "replicator/region.h"
 #include "router/front/http_front.h"
-#include "router/gateway/gateway.h"
+#include "router/nodes/region_loop.h"
 
 namespace homeport::router {
 
@@ -60,7 +59,7 @@ core::Result<const core::RegionConfig*> PrepareConfig(RegionHostOptions* options
 replicator::RegionOptions RegionOptionsOf(const core::ClusterConfig& config,
                                           core::Incarnation self);
 
-class HostLoop : public RegionHost {
+class HostLoop : public RegionHost, public LoopEnvironment {
  public:
   core::Status Run(const std::atomic<bool>& stop) final;
   const std::string& gateway() const final { return clients_->endpoint(); }
@@ -69,28 +68,19 @@ class HostLoop : public RegionHost {
 
  protected:
   HostLoop(core::Context& context, HostParts parts);
-  // Opens the sockets. The subclass must set `keeper_` before Run.
+  GatewayOptions OptionsOfGateway() const;
+  // Opens the sockets. The subclass must set `loop_` and `keeper_` before Run.
   core::Status Listen(core::Context& context, uint64_t message_bytes_max);
 
-  // ---- The protocol machine. Its effects go to `effects_`.
-  virtual void Step(core::Instant now, replicator::RegionEvent event) = 0;
+  // ---- The protocol machine.
   virtual void SeeTakeovers(core::Instant now, core::TakeoverState state) = 0;
-  virtual std::optional<core::Instant> NextDeadline() const = 0;
-  virtual replicator::RegionStatus RegionStatus() const = 0;
   virtual const replicator::RegionStats& Stats() const = 0;
-  // Whether the gateway may assume that the shard of a request is ready. This must be cheap.
-  virtual bool AdmitsAll() const = 0;
   virtual bool IsReady(const replicator::RegionStatus& status) const = 0;
-  // Whether this process does what only one process of the region may do.
-  virtual bool IsLeader() const { return true; }
-  virtual core::Status HasRoom() const { return {}; }
 
   // ---- Steps of the loop.
   virtual void BeginTurn(core::Instant now) = 0;
   // Takes a message from the gateway's socket.
   virtual void Receive(core::Instant now, const core::PeerId& from, core::Frames* frames) = 0;
-  // Called at the end of a turn, and again for as long as the gateway has new work.
-  virtual void Route(core::Instant) {}
   virtual std::optional<core::Instant> NextWakeUp() const { return std::nullopt; }
   // Called once a second. Returns what /readyz should say, given what it would say for the region.
   virtual core::Health Look(core::Instant now, const replicator::RegionStatus& status,
@@ -100,48 +90,47 @@ class HostLoop : public RegionHost {
 
   // ---- Rare events.
   virtual void Take(core::Instant now, quorum_queue::Regrouped& news) = 0;
-  virtual void ReadRelay(core::Instant now, const GatewayOutput::RelayRead& wanted);
   virtual bool MayLend(std::string_view /*request*/) { return true; }
   // Called while other regions have reported positions that are not yet compared with this one's.
   virtual void CheckMayGoOn(core::Instant now) = 0;
   virtual core::Status MarkRegionOver(const std::string& why) = 0;
-  virtual void AddNodes(HelloAnswer*) const {}
-  virtual void AddNodes(RegionReport*) const {}
 
   // Only shards whose `open` is set in `confirmed` are compared.
   void StopIfKnownElsewhere(const replicator::RegionStatus& confirmed);
   // Returns whether the sender of the last message may be a daemon or a node. `region` is its
   // region, as certificates name it; if that is empty, any will do. Records a refusal of `what`.
   bool AdmitsNode(const std::string& region, const char* what) const;
-  bool SendToClient(ClientPeer peer, core::SharedBytes bytes);
+  void ReadRelayLog(const GatewayOutput::RelayRead& wanted);
   void Stop(core::Status why) {
     if (why_stop_.ok()) why_stop_ = std::move(why);
   }
 
  private:
-  class View : public RegionView {
-   public:
-    explicit View(const HostLoop* host) : host_(host) {}
-    bool ready() const override { return host_->AdmitsAll(); }
-    replicator::RegionStatus Status() const override { return host_->RegionStatus(); }
-    router::QueueGroups QueueGroups() const override { return host_->groups_.view(); }
-    core::Duration SilenceOf(core::Incarnation region, core::Instant now) const override {
-      return host_->queues_.SilenceOf(region, now);
-    }
-    core::Status AcceptsWrites() const override { return host_->fence_->AcceptsWrites(); }
-    core::Status HasRoom() const override { return host_->HasRoom(); }
-    std::vector<RegionReport::Problem> Problems(
-        const replicator::RegionStatus& status) const override {
-      return ProblemsOf(status, host_->Conditions());
-    }
-    void AddNodes(HelloAnswer* hello) const override { host_->AddNodes(hello); }
-    void AddNodes(RegionReport* report) const override { host_->AddNodes(report); }
-
-   private:
-    const HostLoop* const host_;
-  };
   // How the running flush ended. The flusher's thread leaves it for the loop.
   enum class FlushEnd : uint8_t { kNone, kOk, kFailed };
+
+  // ---- LoopEnvironment.
+  core::Instant Now() const final { return core::SteadyNow(); }
+  core::WallMs Wall() const final { return core::WallNow(); }
+  void Carry(replicator::RegionEffect& effect) final;
+  void FlushQueues() final { queues_.Flush(core::SteadyNow()); }
+  bool SendToClient(ClientPeer peer, core::SharedBytes bytes) final;
+  void Digest(const GatewayOutput::Digest& wanted) final { digests_wanted_.push_back(wanted); }
+  void Inquire(const GatewayOutput::Inquiry& inquiry) final {
+    queues_.Inquire(inquiry.region, inquiry.uin);
+  }
+  void Order(KeeperOrder order) final;
+  void CompareWithNeighbours(core::Instant now) final {
+    if (known_elsewhere_.IsDue()) CheckMayGoOn(now);
+  }
+  QueueGroups ReplicaGroups() const final { return groups_.view(); }
+  core::Duration SilenceOf(core::Incarnation region, core::Instant now) const final {
+    return queues_.SilenceOf(region, now);
+  }
+  core::Status CheckFence() const final { return fence_->AcceptsWrites(); }
+  std::vector<RegionReport::Problem> Problems(const replicator::RegionStatus& status) const final {
+    return ProblemsOf(status, Conditions());
+  }
 
   core::Status StartFront(core::Context& context);
   void WaitForAll();
@@ -149,8 +138,6 @@ class HostLoop : public RegionHost {
   void Wait();
   void ReceiveRequests(core::Instant now);
   void StartRequests(core::Instant now);
-  void TakeWork(core::Instant now);
-  void StepJanitor(core::Instant now);
   void ReceiveAnswers(core::Instant now);
   void TakeFromRelay(core::Instant now);
   void TakeFlushed(core::Instant now);
@@ -163,7 +150,6 @@ class HostLoop : public RegionHost {
   void KeepRecordOf(core::Instant now, const core::TakeoverState& state);
   void KeepCounted(core::Instant now);
   void Take(core::Instant now, quorum_queue::OrderDone& news);
-  void CarryOut();
   void Do(replicator::SendToQueue& effect);
   void Do(replicator::RelayAppend& effect);
   void Do(replicator::LoadRelay& effect);
@@ -211,8 +197,7 @@ class HostLoop : public RegionHost {
   RelayFetcher fetcher_;
   // Who asked for each read of the relay log, in order. nullopt is the protocol machine.
   std::deque<std::optional<replicator::Ticket>> relay_askers_;
-  View view_;
-  Gateway gateway_;
+  RegionLoop* loop_ = nullptr;
   RegionWatch watch_;
   RegionQueues queues_;
   KnownElsewhere known_elsewhere_;
@@ -224,15 +209,10 @@ class HostLoop : public RegionHost {
   UserCensus census_{directory_.store.get(), config_.shards, self_.incarnation};
   core::Poller poller_;
   Pulse pulse_;
-  std::vector<replicator::RegionEffect> effects_;
-  GatewayOutput output_;
   core::Duration busy_{0};  // The time spent in turns.
 
  private:
-  core::Janitor janitor_{&rows_, config_.shards, config_.messaging};
   ErasureCompactor compactor_{&rows_, directory_.store.get(), config_.messaging.erase_within / 2};
-  core::WallMs trusted_time_{
-      0};  // The wall clock, less the delay that its faults impose on expiry.
   // The last iteration's time for reading requests, and for everything else.
   core::Duration last_reading_{0};
   core::Duration last_work_{0};

@@ -63,7 +63,7 @@ void HostLoop::ReceiveRequests(Instant now) {
   const Instant begun = SteadyNow();
   const bool queues = config_.overload_control;
   TurnAllowance allowance(
-      gateway_.stats(), queues ? kQueuedPerTurn : kStartedPerTurn,
+      loop_->gateway().stats(), queues ? kQueuedPerTurn : kStartedPerTurn,
       begun + (queues ? std::clamp(last_work_, kReadingPerTurnMin, kReadingPerTurnMax)
                       : kStartingPerTurn));
   for (bool has_read = false, looks_again = true; looks_again && allowance.Take();) {
@@ -87,14 +87,16 @@ void HostLoop::ReceiveRequests(Instant now) {
       continue;
     }
     Receive(now, id, &frames);
-    TakeWork(now);
+    loop_->TakeWork(now);
   }
   last_reading_ = SteadyNow() - begun;
 }
 
 void HostLoop::StartRequests(Instant now) {
-  TurnAllowance allowance(gateway_.stats(), kStartedPerTurn, SteadyNow() + kStartingPerTurn);
-  while (allowance.Take() && gateway_.StartNext(now, &output_)) TakeWork(now);
+  TurnAllowance allowance(loop_->gateway().stats(), kStartedPerTurn,
+                          SteadyNow() + kStartingPerTurn);
+  while (allowance.Take() && loop_->StartNext(now)) {
+  }
 }
 
 }  // namespace homeport::router

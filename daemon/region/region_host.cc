@@ -50,16 +50,6 @@ constexpr Duration kPublishEvery = std::chrono::seconds(1);
 // The region chooses when commits are announced: its writers add no wait of their own.
 constexpr Duration kAnnounceAfter = std::chrono::microseconds(0);
 
-GatewayOptions GatewayOptionsOf(const core::ClusterConfig& config, const std::string& region) {
-  GatewayOptions options;
-  options.config = config;
-  options.region = region;
-  options.tokens = core::ProcessSecurity().tokens;
-  options.queues_requests = config.overload_control;
-  options.pid = static_cast<uint32_t>(::getpid());
-  return options;
-}
-
 // Not the rows that each message has for itself.
 bool IsReadAgain(std::string_view key) {
   const core::Table table = core::TableOf(key);
@@ -152,12 +142,20 @@ HostLoop::HostLoop(core::Context& context, HostParts parts)
       takeovers_known_(core::LoadTakeovers(rows_).count()),
       ids_(context, &config_, self_.incarnation, directory_.ids),
       fetcher_(context, &config_, self_.incarnation),
-      view_(this),
-      gateway_(GatewayOptionsOf(config_, self_.name), &rows_, &view_),
       watch_(config_, self_.incarnation, started_),
       queues_(&config_, self_.incarnation),
       known_elsewhere_(self_.incarnation, self_.name),
       front_key_(core::SealingKeyOf(config_)) {}
+
+GatewayOptions HostLoop::OptionsOfGateway() const {
+  GatewayOptions options;
+  options.config = config_;
+  options.region = self_.name;
+  options.tokens = core::ProcessSecurity().tokens;
+  options.queues_requests = config_.overload_control;
+  options.pid = static_cast<uint32_t>(::getpid());
+  return options;
+}
 
 Status HostLoop::Listen(core::Context& context, uint64_t message_bytes_max) {
   RETURN_IF_ERROR(CheckProcessSecurity(config_));
@@ -209,7 +207,7 @@ void HostLoop::WaitForAll() {
 
 Status HostLoop::Run(const std::atomic<bool>& stop) {
   pulse_.Turned(SteadyNow());
-  Step(SteadyNow(), replicator::UseIds{directory_.ids});
+  loop_->Step(SteadyNow(), replicator::UseIds{directory_.ids});
   while (why_stop_.ok() && !(stop && MayEnd(SteadyNow()))) {
     const Instant now = SteadyNow();
     Turn(now);
@@ -221,8 +219,8 @@ Status HostLoop::Run(const std::atomic<bool>& stop) {
     if (end >= next_publish_) Publish(end);
     if (why_stop_.ok()) Wait();
   }
-  Step(SteadyNow(), quorum_queue::ReleaseNews{});
-  CarryOut();
+  loop_->Step(SteadyNow(), quorum_queue::ReleaseNews{});
+  loop_->CarryOut();
   DrainRows();  // the flusher's last act takes it to the disk
   pulse_.Tell({false, why_stop_.ok() ? "stopping" : why_stop_.message()});
   if (!why_stop_.ok()) {
@@ -241,25 +239,11 @@ void HostLoop::Turn(Instant now) {
   TakeKeeperNews(now);
   TakeNeighbourNews(now);
   TakeTakeoverNews(now);
-  if (const auto ids = ids_.Turn(now)) Step(now, replicator::UseIds{*ids});
+  if (const auto ids = ids_.Turn(now)) loop_->Step(now, replicator::UseIds{*ids});
   ReceiveAnswers(now);
   ReceiveRequests(now);
   StartRequests(now);
-  if (const auto due = NextDeadline(); due && *due <= now) {
-    Step(now, replicator::RegionTick{});
-  }
-  Step(now, replicator::EndOfTurn{core::WallNow()});
-  CarryOut();
-  if (known_elsewhere_.IsDue()) CheckMayGoOn(now);
-  if (janitor_.NextDeadline() <= now) StepJanitor(now);
-  if (const auto due = gateway_.NextDeadline(); due && *due <= now) gateway_.Tick(now, &output_);
-  // What was held for a user who has arrived: nobody may ask anything for a long time.
-  for (Route(now); !output_.commands.empty() || !output_.inquiries.empty(); Route(now)) {
-    TakeWork(now);
-    Step(now, replicator::EndOfTurn{core::WallNow()});
-    CarryOut();
-  }
-  TakeWork(now);
+  loop_->EndTurn(now);
   if (!store_refuses_) BeginDigests();
   SendReplies();
 }
@@ -267,9 +251,8 @@ void HostLoop::Turn(Instant now) {
 void HostLoop::Wait() {
   const Instant now = SteadyNow();
   Instant until = std::min(
-      {now + kStopLookedAtEvery, next_publish_, queues_.NextDeadline(), janitor_.NextDeadline()});
-  for (const auto& due : {NextDeadline(), NextWakeUp(), gateway_.NextDeadline(),
-                          takeovers_->NextDeadline(), fetcher_.NextDeadline()}) {
+      {now + kStopLookedAtEvery, next_publish_, queues_.NextDeadline(), loop_->NextDeadline()});
+  for (const auto& due : {NextWakeUp(), takeovers_->NextDeadline(), fetcher_.NextDeadline()}) {
     if (due) until = std::min(until, *due);
   }
   if (const auto wait = fence_->Wait()) until = std::min(until, now + *wait);
@@ -306,38 +289,18 @@ void HostLoop::BeginDigests() {
   digests_wanted_.clear();
 }
 
-// What the gateway wants done.
-void HostLoop::StepJanitor(Instant now) {
-  replicator::News news;
-  news.inboxes = janitor_.Step(now, trusted_time_);
-  if (!news.inboxes.empty()) gateway_.OnNews(now, news, &output_);
-}
-
-void HostLoop::TakeWork(Instant now) {
-  for (const core::Uin user : output_.to_index) janitor_.Hurry(user);
-  output_.to_index.clear();
-  for (replicator::Execute& command : output_.commands) Step(now, std::move(command));
-  output_.commands.clear();
-  digests_wanted_.insert(digests_wanted_.end(), output_.digests.begin(), output_.digests.end());
-  output_.digests.clear();
-  for (const GatewayOutput::RelayRead& wanted : output_.relay_reads) ReadRelay(now, wanted);
-  output_.relay_reads.clear();
-  for (const auto& [region, uin] : output_.inquiries) queues_.Inquire(region, uin);
-  output_.inquiries.clear();
-  for (auto& order : output_.orders) {
-    std::visit([this](auto& one) { keeper_->Order(std::move(one)); }, order);
-  }
-  output_.orders.clear();
+void HostLoop::Order(KeeperOrder order) {
+  std::visit([this](auto& one) { keeper_->Order(std::move(one)); }, order);
 }
 
 void HostLoop::ReceiveAnswers(Instant now) {
   queues_.Receive([&](replicator::QueueAnswer answer) {
     watch_.Heard(now, answer.region, answer.replica);
-    Step(now, std::move(answer));
+    loop_->Step(now, std::move(answer));
   });
 }
 
-void HostLoop::ReadRelay(Instant, const GatewayOutput::RelayRead& wanted) {
+void HostLoop::ReadRelayLog(const GatewayOutput::RelayRead& wanted) {
   relay_askers_.emplace_back(wanted.ticket);
   directory_.relay->Load(wanted.stream, wanted.from, kRelayLoadBytes);
 }
@@ -348,9 +311,10 @@ void HostLoop::TakeFromRelay(Instant now) {
     const std::optional<replicator::Ticket> asker = relay_askers_.front();
     relay_askers_.pop_front();
     if (asker && load.run.ok()) {
-      gateway_.OnRelayRead(now, *asker, RelayAnswerOf(load.stream, *load.run), &output_);
+      loop_->gateway().OnRelayRead(now, *asker, RelayAnswerOf(load.stream, *load.run),
+                                   loop_->output());
     } else if (load.run.ok()) {
-      Step(now, replicator::RelayLoaded{load.stream, std::move(*load.run)});
+      loop_->Step(now, replicator::RelayLoaded{load.stream, std::move(*load.run)});
     } else if (why_stop_.ok()) {
       why_stop_ = load.run.status();
     }
@@ -358,18 +322,18 @@ void HostLoop::TakeFromRelay(Instant now) {
   const uint64_t persisted = directory_.relay->TakePersisted();
   if (persisted == relay_persisted_) return;
   relay_persisted_ = persisted;
-  Step(now, replicator::RelayPersisted{persisted});
+  loop_->Step(now, replicator::RelayPersisted{persisted});
 }
 
 void HostLoop::TakeFlushed(Instant now) {
   const FlushEnd end = flush_end_.exchange(FlushEnd::kNone);
   if (end == FlushEnd::kNone) return;
-  Step(now, replicator::StoreFlushed{end == FlushEnd::kOk});
+  loop_->Step(now, replicator::StoreFlushed{end == FlushEnd::kOk});
 }
 
 void HostLoop::TakeDigests(Instant now) {
   for (ShardDigester::Digested& digested : digester_.Take()) {
-    gateway_.OnDigest(now, digested.ticket, std::move(digested.tables), &output_);
+    loop_->gateway().OnDigest(now, digested.ticket, std::move(digested.tables), loop_->output());
   }
 }
 
@@ -390,7 +354,7 @@ void HostLoop::TakeKeeperNews(Instant now) {
 }
 
 void HostLoop::Take(Instant now, quorum_queue::OrderDone& news) {
-  gateway_.OnOrderDone(now, news, &output_);
+  loop_->gateway().OnOrderDone(now, news, loop_->output());
 }
 
 void HostLoop::TakeNeighbourNews(Instant now) {
@@ -400,9 +364,9 @@ void HostLoop::TakeNeighbourNews(Instant now) {
     ++neighbour_reports_;
   }
   for (const auto& [uin, is_nobody] : queues_.TakeWords()) {
-    gateway_.OnWord(now, uin, is_nobody, &output_);
+    loop_->gateway().OnWord(now, uin, is_nobody, loop_->output());
   }
-  for (replicator::ReplicasChanged& one : changed) Step(now, std::move(one));
+  for (replicator::ReplicasChanged& one : changed) loop_->Step(now, std::move(one));
 }
 
 void HostLoop::StopIfKnownElsewhere(const replicator::RegionStatus& confirmed) {
@@ -424,7 +388,7 @@ void HostLoop::KeepRecordOf(Instant now, const core::TakeoverState& state) {
   const uint32_t before = std::exchange(takeovers_known_, committed.count());
   if (committed.count() <= before || state.attempt.has_value()) return;
   const core::Takeover& last = committed.all().back();
-  if (last.heir != self_.incarnation || !IsLeader()) return;
+  if (last.heir != self_.incarnation || !loop_->IsLeader()) return;
   core::JournalRecord record;
   record.id = takeovers_->order();
   record.kind = "failover";
@@ -435,9 +399,9 @@ void HostLoop::KeepRecordOf(Instant now, const core::TakeoverState& state) {
   record.state = core::JournalState::kDone;
   record.lines = JournalLinesOf(config_, last);
   if (record.by == kNobody) {
-    record.counts.push_back({"missing", MissingAfter(last, RegionStatus())});
+    record.counts.push_back({"missing", MissingAfter(last, loop_->Status())});
   }
-  gateway_.KeepRecord(now, record, &output_);
+  loop_->gateway().KeepRecord(now, record, loop_->output());
   DrainRows();
   const auto count = [this, committed, record]() mutable {
     record.counts.push_back(
@@ -449,40 +413,35 @@ void HostLoop::KeepRecordOf(Instant now, const core::TakeoverState& state) {
 
 void HostLoop::KeepCounted(Instant now) {
   while (!records_.empty() && records_.front().wait_for(Duration(0)) == std::future_status::ready) {
-    gateway_.KeepRecord(now, records_.front().get(), &output_);
+    loop_->gateway().KeepRecord(now, records_.front().get(), loop_->output());
     records_.pop_front();
   }
 }
 
 void HostLoop::TakeTakeoverNews(Instant now) {
-  const auto missing = [this](core::Incarnation of) { return MissingOf(of, RegionStatus()); };
-  if (auto state = takeovers_->Turn(now, rows_, missing, IsLeader())) {
+  const auto missing = [this](core::Incarnation of) { return MissingOf(of, loop_->Status()); };
+  if (auto state = takeovers_->Turn(now, rows_, missing, loop_->IsLeader())) {
     KeepRecordOf(now, *state);
     SeeTakeovers(now, std::move(*state));
   }
-  if (auto refusal = takeovers_->TakeRefusal()) gateway_.KeepRecord(now, *refusal, &output_);
+  if (auto refusal = takeovers_->TakeRefusal())
+    loop_->gateway().KeepRecord(now, *refusal, loop_->output());
   KeepCounted(now);
-  for (replicator::RelayFetched& fetched : fetcher_.Take(now)) Step(now, std::move(fetched));
+  for (replicator::RelayFetched& fetched : fetcher_.Take(now)) loop_->Step(now, std::move(fetched));
 }
 
 // ---- effects
 
-void HostLoop::CarryOut() {
-  // Some effects are answered at once, which makes more.
-  while (!effects_.empty()) {
-    std::vector<replicator::RegionEffect> effects = std::exchange(effects_, {});
-    for (replicator::RegionEffect& effect : effects) {
-      std::visit([this](auto& one) { Do(one); }, effect);
-    }
-  }
-  queues_.Flush(SteadyNow());
+void HostLoop::Carry(replicator::RegionEffect& effect) {
+  std::visit([this](auto& one) { Do(one); }, effect);
 }
 
 void HostLoop::Do(replicator::SendToQueue& effect) {
   if (queues_.Send(effect)) return;
   // Others are asked again anyway; a reader may wait for what another replica has.
   const auto* read = std::get_if<quorum_queue::Read>(&effect.request);
-  if (read != nullptr) Step(SteadyNow(), quorum_queue::ReadNotSent{read->stream, read->session});
+  if (read != nullptr)
+    loop_->Step(SteadyNow(), quorum_queue::ReadNotSent{read->stream, read->session});
 }
 void HostLoop::Do(replicator::RelayAppend& effect) {
   directory_.relay->Append(effect.token, effect.stream, std::move(effect.run));
@@ -512,14 +471,12 @@ void HostLoop::Do(replicator::FetchRelay& effect) {
 }
 void HostLoop::Do(replicator::Done& effect) {
   if (effect.result.status.ok()) ++acknowledged_;
-  gateway_.OnDone(SteadyNow(), effect, &output_);
 }
 void HostLoop::Do(replicator::News& effect) {
   const Incarnation from = effect.stream.incarnation();
   if (from != self_.incarnation && effect.written_at.count() > 0) {
     metrics_.ObserveReplication(from, core::WallNow() - effect.written_at);
   }
-  gateway_.OnNews(SteadyNow(), effect, &output_);
 }
 void HostLoop::Do(replicator::MustStop& effect) {
   if (why_stop_.ok()) why_stop_ = Status::Unavailable(effect.why);
@@ -537,16 +494,13 @@ bool HostLoop::SendToClient(ClientPeer peer, core::SharedBytes bytes) {
 }
 
 void HostLoop::SendReplies() {
-  for (GatewayOutput::Reply& reply : output_.replies) {
-    if (SendToClient(reply.peer, core::SharedBytes(std::move(reply.bytes)))) continue;
-    gateway_.ReplyRefused(reply.peer, reply.number);
-  }
+  loop_->SendReplies();
   clients_->Flush();
-  output_.replies.clear();
-  for (GatewayOutput::Audit& audit : output_.audits) security_.Record(std::move(audit.record));
-  output_.audits.clear();
-  for (const Duration latency : output_.command_latencies) metrics_.ObserveCommand(latency);
-  output_.command_latencies.clear();
+  GatewayOutput& output = *loop_->output();
+  for (GatewayOutput::Audit& audit : output.audits) security_.Record(std::move(audit.record));
+  output.audits.clear();
+  for (const Duration latency : output.command_latencies) metrics_.ObserveCommand(latency);
+  output.command_latencies.clear();
 }
 
 // Of all its shards, by what is applied.
@@ -578,18 +532,18 @@ void HostLoop::Publish(Instant now) {
   figures.now = now;
   figures.started = started_;
   figures.wall = core::WallNow();
-  figures.status = RegionStatus();
-  trusted_time_ = figures.wall - figures.status.retention_delay;
+  figures.status = loop_->Status();
+  loop_->SetExpiryClock(figures.wall, figures.status);
   compactor_.Look(figures.wall);
   EndAtCuts(core::LoadTakeovers(rows_), figures.now, &figures.status);
   figures.ready = IsReady(figures.status);
-  figures.problems = view_.Problems(figures.status);
+  figures.problems = Problems(figures.status);
   figures.accepts_writes = !StopsWrites(figures.problems);
   figures.lease_left = fence_->lease_left();
   figures.region = &Stats();
-  figures.gateway = &gateway_.stats();
-  figures.commands_waiting = gateway_.commands_waiting();
-  figures.long_polls = gateway_.long_polls();
+  figures.gateway = &loop_->gateway().stats();
+  figures.commands_waiting = loop_->gateway().commands_waiting();
+  figures.long_polls = loop_->gateway().long_polls();
   figures.acknowledged = acknowledged_;
   figures.replies_dropped = clients_->dropped();
   figures.connections_malformed = clients_->malformed();
@@ -602,7 +556,7 @@ void HostLoop::Publish(Instant now) {
     figures.disk_free_bytes = *free;
   }
   RegionReport nodes;
-  AddNodes(&nodes);
+  loop_->AddNodes(&nodes);
   figures.nodes = std::move(nodes.nodes);
   figures.problems.insert(figures.problems.end(), nodes.problems.begin(), nodes.problems.end());
   metrics_.Update(figures);
@@ -610,8 +564,8 @@ void HostLoop::Publish(Instant now) {
   watch_.Look(now, figures.status);
   groups_.Look(figures.status, keeper_->Status());
   const uint64_t highest_id = HighestId();
-  if (IsLeader()) ids_.Look(now, highest_id);
-  Step(now, replicator::UseIds{ids_.Above(highest_id)});
+  if (loop_->IsLeader()) ids_.Look(now, highest_id);
+  loop_->Step(now, replicator::UseIds{ids_.Above(highest_id)});
   pulse_.Tell(
       Look(now, figures.status, ReadinessOf(figures.ready, figures.status, figures.problems)));
 }

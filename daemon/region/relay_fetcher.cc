@@ -23,12 +23,6 @@ constexpr core::Duration kAnswerTimeout = std::chrono::seconds(3);
 
 }  // namespace
 
-RelayEntriesAnswer RelayAnswerOf(core::StreamId stream, const EntryRun& run) {
-  if (run.empty()) return {};
-  return {quorum_queue::EncodeLogRecord(quorum_queue::Relay{stream, run}),
-          std::string(run.body.view())};
-}
-
 Result<EntryRun> RunOfRelayAnswer(const RelayEntriesAnswer& answer, core::StreamId stream,
                                   core::Seq from) {
   if (answer.record.empty()) return EntryRun();

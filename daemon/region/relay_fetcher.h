@@ -16,6 +16,7 @@
 #include "core/time.h"
 #include "replicator/takeover_events.h"
 #include "router/client/region_link.h"
+#include "router/nodes/relay_answer.h"
 
 namespace homeport::router {
 
@@ -49,11 +50,8 @@ class RelayFetcher {
   uint64_t last_number_ = 0;
 };
 
-// A record of the relay log as a gateway sends it, and back. An empty answer is an empty run;
-// kCorrupt when it is no record of entries of `stream` from `from` on, whole and with their
+// Reverses RelayAnswerOf. An empty answer is an empty run; kCorrupt when it is no record of entries of `stream` from `from` on, whole and with their
 // checksum.
-struct RelayEntriesAnswer;
-RelayEntriesAnswer RelayAnswerOf(core::StreamId stream, const quorum_queue::EntryRun& run);
 core::Result<quorum_queue::EntryRun> RunOfRelayAnswer(const RelayEntriesAnswer& answer,
                                                       core::StreamId stream, core::Seq from);
 

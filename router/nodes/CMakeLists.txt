@@ -1,1 +1,1 @@
-homeport_folder(PLANTED USES router/gateway replicator/node)
+homeport_folder(PLANTED USES router/gateway replicator/node quorum_queue/replica)

@@ -44,6 +44,13 @@ struct CalmWorld : NodeWorld {
     }
     return world.RunUntil([&] { return *left == 0; }, 10s) ? world.now() - begun : 10s;
   }
+  // Returns the response of the node in `zone`, or an error if none comes.
+  ResponseBody Call(size_t zone, const RequestBody& request) {
+    const auto response = std::make_shared<std::optional<ResponseBody>>();
+    set.Ask(zone, request, [response](const ResponseBody& body) { *response = body; });
+    world.RunUntil([&] { return response->has_value(); }, 10s);
+    return response->value_or(ResponseBody(core::Status::Unavailable("no response")));
+  }
   void ExpectNothingLost() {
     world.StopChaos();
     ASSERT_TRUE(world.RunUntil([&] { return chat.Done(); }, 120s));
@@ -103,6 +110,27 @@ TEST(NodeFaultsTest, WithTwoZonesLostRequestsAreRefusedAndNothingIsLost) {
   calm.world.RunFor(15s);
   EXPECT_EQ(refused, 3);
   calm.ExpectNothingLost();
+}
+
+TEST(NodeFaultsTest, ANodeWithoutAQuorumServesLocalRequestsAndAsksToBeAvoided) {
+  CalmWorld calm(1);
+  EXPECT_FALSE(std::get<HelloAnswer>(calm.Call(2, HelloRequest{})).avoid);
+  calm.SetZoneLost(&calm.set, 0, true);
+  calm.SetZoneLost(&calm.set, 1, true);
+  calm.world.RunFor(5s);
+  EXPECT_TRUE(std::get<HelloAnswer>(calm.Call(2, HelloRequest{})).avoid);
+  EXPECT_FALSE(std::get<RegionReport>(calm.Call(2, StatusRequest{})).ready);
+  EXPECT_TRUE(std::holds_alternative<DigestAnswer>(calm.Call(2, DigestRequest{ShardId(0)})));
+}
+
+TEST(NodeFaultsTest, APromotedFollowerHasTheIndexThatItsJanitorBuilds) {
+  CalmWorld calm(1);
+  GroupsRequest request;
+  request.user = calm.world.MustCreate(0, core::AccountKind::kUser, "indexed");
+  const size_t zone =
+      calm.set.PrimaryOf(core::ShardOf(request.user, calm.world.shards())).value_or(0);
+  calm.set.Crash(zone, true);
+  EXPECT_TRUE(std::holds_alternative<ChatResponse>(calm.Call((zone + 1) % 3, request)));
 }
 
 TEST(NodeFaultsTest, PrimariesAreSpreadAndReturnAfterABlock) {

@@ -128,8 +128,7 @@ void NodeSet::Rebuild(size_t zone, uint64_t attempt, CopyId copy) {
   const size_t from = (zone + 1 + world_.Random(kZones - 1)) % kZones;
   SimNode* lender = nodes_[from].get();
   if (copy == CopyId() || lender == nullptr || lender->is_paused() || disks_[from].store.full ||
-      !lender->node().WhyRebuild().empty() ||
-      (disks_[from].record.nodes[zone].copy != copy && !lists_late)) {
+      !lender->MayLend(lists_late ? disks_[from].copy : copy)) {
     const bool is_listed = record_.nodes[zone].copy == copy;
     return world_.At(50ms, [=, this] { Rebuild(zone, attempt, is_listed ? copy : CopyId()); });
   }
@@ -179,24 +178,19 @@ void NodeSet::Crash(size_t zone, bool is_noticed) {
   for (size_t other = 0; other < kZones && is_noticed; ++other) {
     connection_[other][zone] = 0;
     const NodeNumber lost(static_cast<uint8_t>(zone + 1));
-    Send(zone, other, [lost](SimNode& node) { node.Step(replicator::PeerLost{lost}); });
+    Send(zone, other, [lost](SimNode& node) { node.LoseConnection(lost); });
   }
 }
 
 void NodeSet::StopNode(size_t zone) {
   SimNode* node = nodes_[zone].get();
   if (node == nullptr) return;
-  node->Do([node] { node->Step(replicator::Leave{}); });
-  FinishStop(node->process(), zone, world_.now() + 2s);
+  node->Do([node] { node->AskToStop(); });
 }
 
-void NodeSet::FinishStop(uint64_t process, size_t zone, core::Instant deadline) {
-  world_.At(50ms, [=, this] {
-    const SimNode* node = Find(process);
-    if (node == nullptr) return;
-    if (node->node().HasShardsToHandOver() && world_.now() < deadline) {
-      return FinishStop(process, zone, deadline);
-    }
+void NodeSet::Exit(size_t zone) {
+  world_.At({}, [this, zone, process = nodes_[zone]->process()] {
+    if (Find(process) == nullptr) return;
     Crash(zone, true);
     world_.At(std::chrono::milliseconds(100 + world_.Random(500)), [=, this] { StartNode(zone); });
   });
@@ -386,10 +380,10 @@ void NodeSet::Ask(size_t zone, const RequestBody& request, OnResponse on_respons
   });
 }
 
-void NodeSet::Respond(const DispatcherOutput::Response& response) {
-  const core::Result<Response> decoded = DecodeResponse(response.bytes.view());
+void NodeSet::Respond(const core::SharedBytes& response) {
+  const core::Result<Response> decoded = DecodeResponse(response.view());
   CHECK(decoded.ok(), "a response can be decoded", decoded.status());
-  auto asked = asked_.extract(response.number);
+  auto asked = asked_.extract(decoded->number);
   if (asked.empty()) return world_.Violate("a request has two responses");
   world_.At(world_.Delay(region_, region_),
             [call = std::move(asked.mapped()), body = decoded->body] { call(body); });

@@ -86,9 +86,11 @@ class NodeSet : public replicator::RegionDriver {
   uint64_t Connection(size_t from, size_t to) const;
   void SendHeartbeat(size_t from, const replicator::Heartbeat& beat);
   void SendToNode(size_t from, NodeMessage message);
-  void Respond(const DispatcherOutput::Response& response);
+  void Respond(const core::SharedBytes& response);
   void Carry(size_t zone, replicator::RegionEffect effect);
   void Flushed(size_t zone);
+  // Ends the process of a node that was asked to stop, and starts it again a little later.
+  void Exit(size_t zone);
   void MustRebuild(size_t zone, const std::string& why);
 
  private:
@@ -96,7 +98,6 @@ class NodeSet : public replicator::RegionDriver {
   void Send(size_t from, size_t to, std::function<void(SimNode&)> work);
   void Launch(size_t zone, bool is_new);
   void Rebuild(size_t zone, uint64_t attempt, replicator::CopyId copy);
-  void FinishStop(uint64_t process, size_t zone, core::Instant deadline);
   bool IsListed(size_t zone) const;
   void CheckAppend(const quorum_queue::Append& append);
   void CheckCuts() const;
