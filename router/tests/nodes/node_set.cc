@@ -51,6 +51,10 @@ NodeSet::NodeSet(replicator::World* world, size_t region, const NodeSetOptions& 
   for (size_t zone = 0; zone < kZones; ++zone) {
     disks_[zone].copy = CopyId(zone + 1);
     record_.nodes.push_back(EntryIn(zone, disks_[zone].copy));
+    core::NodeConfig& configured = config_.regions[region].nodes.emplace_back();
+    configured.number = record_.nodes.back().number.value();
+    configured.zone = record_.nodes.back().zone;
+    configured.gateway = record_.nodes.back().gateway;
   }
   for (NodeDisk& disk : disks_) disk.record = record_;
 }
