@@ -10,6 +10,7 @@
 #include "core/format.h"
 #include "core/messaging/entries/pending_places.h"
 #include "core/messaging/failover/unconsumed.h"
+#include "core/messaging/model/keys.h"
 #include "core/planted.h"
 #include "replicator/command_batcher.h"
 #include "replicator/outbox.h"
@@ -74,6 +75,7 @@ struct Region::Impl {
   std::optional<TakeoverParticipant> participant;
   std::optional<Instant> flush_at;  // while none is under way
   bool flushing = false;
+  bool may_report = false;  // Only a member uses it; see DecideWhoReports.
   // What a follower starts with.
   std::map<Incarnation, RegionReplicas> others = options.replicas;
   ReadOwnStreamsAt own_replicas;
@@ -116,6 +118,7 @@ struct Region::Impl {
   void ApplyReplayed(Instant now, Outbox* out);
   void Announce(Instant now, Outbox* out);
   bool HoldsNews() const { return std::ranges::any_of(shards, &ShardPrimary::HoldsNews); }
+  void DecideWhoReports();
   void FlushIfDue(Instant now, Outbox* out);
   void KeepForAway(Instant now, Outbox* out);
   void TellAway(const std::vector<core::AwayRegion>& before, Outbox* out);
@@ -311,7 +314,7 @@ void Region::Impl::On(Instant now, Demote& event, Outbox* out) {
   shard = NewShard(event.shard, {{}, own_replicas.groups});
   shard->UseIds(ids);
   shard->Tick(now, out);
-  trimmer.SetLeads(shards[0]->ready());
+  DecideWhoReports();
 }
 
 void Region::Impl::On(Instant now, ReadOwnStreamsAt& event, Outbox* out) {
@@ -331,6 +334,8 @@ void Region::Impl::On(Instant, Relayed& event, Outbox*) {
 
 void Region::Impl::On(Instant, TrimOwnStream& event, Outbox*) {
   shards[event.shard.value()]->Trim(event.through);
+  may_report = true;
+  DecideWhoReports();
 }
 
 void Region::Impl::On(Instant, KeptElsewhere& event, Outbox*) {
@@ -385,7 +390,7 @@ void Region::Impl::On(Instant now, EndOfTurn& event, Outbox* out) {
     shard->EndOfTurn(now, event.wall, out);
     HandOver(out);
   }
-  if (options.is_member) trimmer.SetLeads(shards[0]->ready());
+  if (options.is_member) DecideWhoReports();
 }
 
 // All shards together: what is awaited may need entries of the others, and they share its syncs.
@@ -423,6 +428,16 @@ void Region::Impl::On(Instant now, RegionTick&, Outbox* out) {
 }
 
 // ---- flushing and trimming
+
+// The leader reports for a region with nodes. The first report lets other regions trim the entries
+// of the snapshot that the region began with, which at first is on one disk. It therefore waits for
+// a TrimOwnStream, which a Node sends only if two nodes have the rows or the region has one node.
+// Later reports add only entries of the relay streams, so a leader that is alone may write them.
+void Region::Impl::DecideWhoReports() {
+  const bool is_leader = shards[0]->ready();
+  if (is_leader && !may_report) may_report = store->Get(core::ReportKey(options.self)).has_value();
+  trimmer.SetLeads(is_leader && may_report);
+}
 
 void Region::Impl::FlushIfDue(Instant now, Outbox* out) {
   if (flushing) return;
