@@ -28,6 +28,7 @@ struct NodeOptions {
   uint16_t count = 3;
   int wait_s = 60;
   int add_wait_s = 3600;
+  bool allows_one_copy = false;
 
   Target Split() const {
     Target split = SplitTarget(target);
@@ -192,13 +193,26 @@ Result<RegionReport> RemoveOneNode(const RegionAdmin& admin, const NodeOptions& 
   } else {
     ASSIGN_OR_RETURN(node, NamedNode(before, options.Split().part));
   }
+  const NodeNumber leaving(node.number);
+  // A busy node can be behind for a moment, which is no reason to refuse.
+  auto settled = admin.Await(std::chrono::seconds(2), [&](const RegionReport& report) {
+    const bool is_behind = std::ranges::any_of(report.nodes, [&](const NodeReport& other) {
+      return other.number != node.number && other.is_up && !other.is_caught_up;
+    });
+    return std::string(is_behind ? "a node is behind" : "");
+  });
+  if (!settled.ok()) settled = admin.Report();
+  RETURN_IF_ERROR(settled.status());
   std::vector<NodeNumber> caught_up;
-  for (const NodeReport& other : before.nodes) {
+  for (const NodeReport& other : settled->nodes) {
     if (other.is_caught_up) caught_up.emplace_back(other.number);
   }
   const auto remove = [&](RegionRecord record) -> Result<RegionRecord> {
     if (is_resumed) return record;
-    return replicator::WithoutNode(std::move(record), NodeNumber(node.number), caught_up);
+    Result<RegionRecord> without = replicator::WithoutNode(record, leaving, caught_up);
+    if (!without.ok() || options.allows_one_copy) return without;
+    RETURN_IF_ERROR(CheckTwoCopiesRemain(record, *settled, leaving));
+    return without;
   };
   ASSIGN_OR_RETURN(RegionReport after,
                    admin.ChangeAndAwait(remove, std::chrono::seconds(options.wait_s)));
@@ -341,7 +355,9 @@ void AddNode(CommandLine& line) {
       ->add_option("--base-port", options->base_port,
                    "In a local cluster, the first of the node's 3 ports; 0 picks free ports");
   name_node(add_verb("remove", "Remove a node and stop keeping entries for its copy", "sh/3",
-                     &options->wait_s, RemoveOneNode));
+                     &options->wait_s, RemoveOneNode))
+      ->add_flag("--allow-one-copy", options->allows_one_copy,
+                 "Remove it even if only one other node has a caught-up copy of the rows");
   name_node(add_verb("drain", "Move a node's primaries and clients to the other nodes", "sh/2",
                      &options->wait_s,
                      [](const auto& admin, const auto& o) { return SetDrained(admin, o, true); }));

@@ -92,6 +92,24 @@ std::string WhyUnbalanced(const RegionReport& report, core::Placement placement)
   return "";
 }
 
+Status CheckTwoCopiesRemain(const RegionRecord& record, const RegionReport& report,
+                            NodeNumber leaving) {
+  const auto is_listed = [&](NodeNumber number) {
+    const replicator::NodeEntry* entry = record.Find(number);
+    return entry != nullptr && entry->is_listed();
+  };
+  const auto remains = [&](const NodeReport& node) {
+    return node.number != leaving.value() && node.is_caught_up &&
+           is_listed(NodeNumber(node.number));
+  };
+  if (!is_listed(leaving) || std::ranges::count_if(report.nodes, remains) >= 2) return {};
+  return Status::Refused(fmt::format(
+      "without node {0}, fewer than two nodes of {1} would have a caught-up copy of the rows, and "
+      "one lost disk could force a failover. Start or add another node and wait until `homeport "
+      "node list {1}` shows it ready, or accept that risk with --allow-one-copy",
+      leaving.value(), report.region));
+}
+
 Result<std::unique_ptr<RegionAdmin>> RegionAdmin::Open(const Globals& globals,
                                                        const std::string& region) {
   ASSIGN_OR_RETURN(const ClusterConfig config, LoadCluster(globals));

@@ -70,5 +70,9 @@ class RegionAdmin {
 
 // Returns what keeps the shards from being where the placement wants them, or an empty string.
 std::string WhyUnbalanced(const router::RegionReport& report, core::Placement placement);
+// Returns kRefused if `record` lists a copy for `leaving`, unless it lists two others that `report`
+// shows as caught up. A node that is down may still have its rows, so it gets no exception.
+Status CheckTwoCopiesRemain(const replicator::RegionRecord& record,
+                            const router::RegionReport& report, replicator::NodeNumber leaving);
 
 }  // namespace homeport::cli
