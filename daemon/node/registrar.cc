@@ -95,6 +95,7 @@ void Registrar::Want(std::optional<WriterEpoch> grant_above,
   {
     const std::lock_guard lock(mutex_);
     unlist_ = unlist;
+    if (unlist) counted_nodes_ = taken_nodes_;
     if (std::exchange(grant_above_, grant_above) == grant_above) return;
   }
   changed_.notify_one();
@@ -113,6 +114,7 @@ void Registrar::Publish(const RegionRecord& record) {
 
 std::optional<Registrar::News> Registrar::Take() {
   const std::lock_guard lock(mutex_);
+  if (news_ && news_->record) taken_nodes_ = news_->record->nodes;
   return std::exchange(news_, std::nullopt);
 }
 
@@ -127,8 +129,9 @@ void Registrar::Run() {
   while (!stop_) {
     const auto grant_above = wants_grant() ? grant_above_ : std::nullopt;
     const auto unlist = std::exchange(unlist_, std::nullopt);
+    const auto counted = std::exchange(counted_nodes_, {});
     lock.unlock();
-    const Status done = Work(grant_above, unlist);
+    const Status done = Work(grant_above, unlist, counted);
     lock.lock();
     if (done.message() != trouble_.message()) {
       const auto log = done.ok() ? core::LogInfo : core::LogWarn;
@@ -146,7 +149,8 @@ void Registrar::Run() {
 }
 
 Status Registrar::Work(std::optional<WriterEpoch> grant_above,
-                       std::optional<replicator::CopyId> unlist) {
+                       std::optional<replicator::CopyId> unlist,
+                       const std::vector<replicator::NodeEntry>& counted) {
   if (grant_above) {
     ASSIGN_OR_RETURN(const RegionRecord record,
                      TakeGrantAbove(context_, config_, region_, store_.get(), *grant_above));
@@ -162,14 +166,19 @@ Status Registrar::Work(std::optional<WriterEpoch> grant_above,
     return {};
   }
   if (unlist) {
-    ASSIGN_OR_RETURN(const RegionRecord record, store_->Change([&](RegionRecord before) {
+    bool is_outdated = false;
+    const auto give_up = [&](RegionRecord before) -> Result<RegionRecord> {
+      is_outdated = before.nodes != counted;
+      if (is_outdated) return before;
       return replicator::WithoutCopy(std::move(before), *unlist);
-    }));
+    };
+    ASSIGN_OR_RETURN(const RegionRecord record, store_->Change(give_up));
+    Publish(record);
+    if (is_outdated) return {};
     core::LogWarn(
         "node_unlisted",
         {{"region", region_.name},
          {"why", "it has been down or behind for too long, and will be rebuilt when it returns"}});
-    Publish(record);
     return {};
   }
   ASSIGN_OR_RETURN(const std::optional<RegionRecord> record, store_->Read());

@@ -12,6 +12,7 @@
 #include <mutex>
 #include <optional>
 #include <thread>
+#include <vector>
 
 #include "daemon/node/record_store.h"
 
@@ -46,7 +47,9 @@ class Registrar {
   Registrar(const Registrar&) = delete;
   Registrar& operator=(const Registrar&) = delete;
 
-  // The arguments are those of Node::WantedGrant and Node::CopyToUnlist.
+  // The arguments are those of Node::WantedGrant and Node::CopyToUnlist. The copy stays listed if
+  // the nodes have changed since the last record that Take returned, because the two caught-up
+  // copies that the leader counted may no longer be listed.
   void Want(std::optional<core::WriterEpoch> grant_above, std::optional<replicator::CopyId> unlist);
   // Passes on a record that another thread has read or written.
   void Publish(const replicator::RegionRecord& record);
@@ -57,7 +60,8 @@ class Registrar {
  private:
   void Run();
   core::Status Work(std::optional<core::WriterEpoch> grant_above,
-                    std::optional<replicator::CopyId> unlist);
+                    std::optional<replicator::CopyId> unlist,
+                    const std::vector<replicator::NodeEntry>& counted);
 
   core::Context& context_;
   const core::ClusterConfig& config_;
@@ -71,8 +75,10 @@ class Registrar {
   bool stop_ = false;
   std::optional<core::WriterEpoch> grant_above_;
   std::optional<replicator::CopyId> unlist_;
-  core::WriterEpoch granted_;  // The epoch of the last grant taken.
-  uint64_t version_ = 0;       // Of the last record published.
+  std::vector<replicator::NodeEntry> taken_nodes_;    // Of the last record that Take returned.
+  std::vector<replicator::NodeEntry> counted_nodes_;  // The same, when `unlist_` was set.
+  core::WriterEpoch granted_;                         // The epoch of the last grant taken.
+  uint64_t version_ = 0;                              // Of the last record published.
   std::optional<News> news_;
   core::Status trouble_;
   std::thread thread_;
