@@ -11,10 +11,10 @@ import subprocess
 import threading
 import urllib.request
 
-import api
+from harness import api
 import api_cluster
 import cluster as c
-import zmtp
+from harness import zmtp
 
 
 def send(gateway, sender, number, text, **to):

@@ -9,7 +9,7 @@ import subprocess
 import urllib.request
 
 import cluster as c
-import zmtp
+from harness import zmtp
 
 
 def garbage(chance):

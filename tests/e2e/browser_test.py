@@ -8,7 +8,7 @@ import os
 import threading
 import urllib.parse
 
-import api
+from harness import api
 import api_cluster
 import cluster as c
 from browser import Browser, require_chromium

@@ -13,9 +13,9 @@ import time
 import tomllib
 import urllib.parse
 
-import api
+from harness import api
 import cluster as c
-import wan
+from harness import wan
 from secure_cluster import run_stories
 from token_world import read_routes
 

@@ -13,7 +13,7 @@ import subprocess
 import sys
 
 import cluster as c
-import wan
+from harness import wan
 from browser import free_port, require_chromium
 from console_driver import ENTER, Console, Page
 from node_cluster import NodeCluster, Traffic

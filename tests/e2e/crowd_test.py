@@ -4,7 +4,7 @@ import pathlib
 import sys
 import time
 
-import api
+from harness import api
 import api_cluster
 import cluster as c
 from node_cluster import BAD_REQUEST

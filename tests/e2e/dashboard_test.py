@@ -16,7 +16,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
-import api
+from harness import api
 import cluster as c
 from planned_cluster import PlannedCluster
 

@@ -4,7 +4,7 @@ import contextlib
 import http.client
 import re
 
-import api
+from harness import api
 import cluster as c
 from chat_cluster import (NUMBERS, ChatCluster, Client, Stream, await_log, becomes, main, same,
                           texts)

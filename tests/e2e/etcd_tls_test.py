@@ -13,7 +13,7 @@ import ssl
 import sys
 
 import cluster as c
-from etcd_members import MEMBERS, Etcd
+from harness.etcd import MEMBERS, Etcd
 from outside_ca import OutsideCa
 from tls_probes import replace_file
 

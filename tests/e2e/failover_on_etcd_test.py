@@ -6,7 +6,7 @@ import re
 import shutil
 
 import cluster as c
-from etcd_members import MEMBERS, Etcd
+from harness.etcd import MEMBERS, Etcd
 
 
 def use(cluster, etcd):

@@ -14,7 +14,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-import api
+from harness import api
 import cluster as c
 from directories_test import Daemon, config_of, one_region, texts
 

@@ -8,7 +8,7 @@ import socket
 import threading
 import time
 
-import api
+from harness import api
 import api_cluster
 import cluster as c
 

@@ -5,7 +5,7 @@ import re
 import socket
 import urllib.request
 
-import api
+from harness import api
 import api_cluster
 import cluster as c
 

@@ -8,7 +8,7 @@ import subprocess
 import urllib.request
 
 import cluster as c
-import disks
+from harness import disks
 
 FILE_SYSTEM_MIB = 1400
 BODY = b"0123456789abcdef" * 4000  # 64,000 bytes

@@ -10,10 +10,10 @@ import struct
 import subprocess
 import urllib.request
 
-import api
+from harness import api
 import api_cluster
 import cluster as c
-import zmtp
+from harness import zmtp
 
 
 class Gateway:

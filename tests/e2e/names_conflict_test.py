@@ -5,9 +5,9 @@ in which nobody has claimed one."""
 import os
 import tomllib
 
-import api
+from harness import api
 import cluster as c
-import wan
+from harness import wan
 
 TAKEN = 16
 

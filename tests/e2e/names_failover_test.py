@@ -8,7 +8,7 @@ import os
 import subprocess
 
 import cluster as c
-import wan
+from harness import wan
 
 NAMES = int(os.environ.get("HOMEPORT_NAMES", "10000"))
 

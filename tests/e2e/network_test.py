@@ -19,10 +19,10 @@ import sys
 import time
 import urllib.parse
 
-import api
+from harness import api
 import api_cluster
 import cluster as c
-import zmtp
+from harness import zmtp
 from api_cluster import running
 
 ORIGIN = "https://app.example"

@@ -10,7 +10,7 @@ import threading
 import time
 import tomllib
 
-import api
+from harness import api
 import cluster as c
 
 BAD_REQUEST, UNAVAILABLE, NO_QUORUM, REFUSED = 18, 19, 14, 23

@@ -10,7 +10,7 @@ import signal
 import sys
 
 import cluster as c
-from etcd_members import Etcd, free_ports
+from harness.etcd import Etcd, free_ports
 from node_cluster import NodeCluster, Traffic
 from traffic import metric
 

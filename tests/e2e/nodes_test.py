@@ -13,9 +13,9 @@ import sys
 import time
 import urllib.request
 
-import api
+from harness import api
 import cluster as c
-from etcd_members import free_ports
+from harness.etcd import free_ports
 from node_cluster import BAD_REQUEST, NO_QUORUM, REFUSED, NodeCluster, Traffic
 
 ALERTS = pathlib.Path(__file__).parents[2] / "docker/prometheus/alerts.yml"

@@ -18,10 +18,10 @@ import subprocess
 import sys
 import time
 
-import api
+from harness import api
 import api_cluster
 import cluster as c
-import disks
+from harness import disks
 from directories_test import Daemon
 
 ALERTS = pathlib.Path(__file__).resolve().parents[2] / "docker/prometheus/alerts.yml"

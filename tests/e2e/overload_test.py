@@ -12,7 +12,7 @@ import sys
 import time
 import urllib.request
 
-import api
+from harness import api
 import api_cluster
 import cluster as c
 import sdk_build

@@ -5,7 +5,7 @@ import os
 import pathlib
 
 import cluster as c
-import wan
+from harness import wan
 
 BAD_REQUEST = 18
 REFUSED = 23

@@ -11,7 +11,7 @@ import subprocess
 import tty
 from pathlib import Path
 
-import api
+from harness import api
 import cluster as c
 import irc_reference
 from directories_test import Daemon, config_of

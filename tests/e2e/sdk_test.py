@@ -18,8 +18,8 @@ import urllib.request
 
 import api_cluster
 import cluster as c
-import wan
-from etcd_members import free_ports
+from harness import wan
+from harness.etcd import free_ports
 from node_cluster import NodeCluster
 from sdk_build import ROOT, SDK, build, node
 from secure_cluster import SecureCluster, run_stories

@@ -10,7 +10,7 @@ import subprocess
 import time
 import tomllib
 
-import api
+from harness import api
 import cluster as c
 
 REFUSED, UNAUTHENTICATED = 23, 24  # Exit codes of the CLI.

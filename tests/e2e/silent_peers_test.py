@@ -19,10 +19,10 @@ import tempfile
 import threading
 import time
 
-import api
+from harness import api
 import api_cluster
 import cluster as c
-import zmtp
+from harness import zmtp
 
 IN_NAMESPACES = "--in-namespaces"
 RESOLVER_SECONDS = 30  # The resolver waits this long for a silent name server.

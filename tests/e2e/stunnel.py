@@ -6,7 +6,7 @@ import shutil
 import subprocess
 
 import cluster as c
-from etcd_members import free_ports
+from harness.etcd import free_ports
 from tls_probes import is_listening
 
 

@@ -11,7 +11,7 @@ import ssl
 import tomllib
 
 import cluster as c
-import zmtp
+from harness import zmtp
 
 
 @dataclasses.dataclass(frozen=True)

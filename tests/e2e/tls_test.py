@@ -20,7 +20,7 @@ import sys
 
 import cluster as c
 import wire
-import zmtp
+from harness import zmtp
 from outside_ca import OutsideCa, openssl
 from secure_cluster import REFUSED, SecureCluster
 from stunnel import tunnels

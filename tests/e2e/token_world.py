@@ -8,7 +8,7 @@ import re
 import time
 import urllib.parse
 
-import api
+from harness import api
 import cluster as c
 
 OPENAPI = pathlib.Path(__file__).parents[2] / "docs" / "openapi.yaml"

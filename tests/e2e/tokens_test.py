@@ -10,7 +10,7 @@ import pathlib
 import sys
 import time
 
-import api
+from harness import api
 import cluster as c
 import issuer
 from secure_cluster import REFUSED, UNAUTHENTICATED, SecureCluster, run_stories

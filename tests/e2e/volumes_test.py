@@ -11,7 +11,7 @@ from pathlib import Path
 
 import cluster as c
 import directories_test as directories
-import disks
+from harness import disks
 from traffic import http_of, metric
 
 IN_NAMESPACE = "--in-namespace"

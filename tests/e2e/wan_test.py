@@ -1,7 +1,7 @@
 """A cluster whose regions see one another through a WAN box: all of it goes through, and nothing beside it."""
 
 import cluster as c
-import wan as w
+from harness import wan as w
 
 
 def texts(cluster, user):

@@ -3,7 +3,7 @@
 import http.client
 import ssl
 
-import api
+from harness import api
 
 
 class Access:

@@ -13,7 +13,7 @@ import cluster as c
 import next_life
 import nodes
 import overlay
-import wan
+from harness import wan
 from scenario import REGIONS
 
 DOCKER = os.path.join(os.path.dirname(__file__), "..", "..", "docker")

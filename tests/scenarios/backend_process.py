@@ -15,10 +15,10 @@ from collections.abc import Callable
 
 import access
 import cluster as c
-import disks
+from harness import disks
 import next_life
 import nodes
-import wan
+from harness import wan
 from scenario import REGIONS
 
 DISK_MIB = 600  # of a replica whose disk is to become full

@@ -3,7 +3,7 @@
 import os
 import subprocess
 
-import cluster as c
+from . import checks as c
 
 
 def mount(path, mib):

@@ -5,7 +5,7 @@ import os
 import re
 import socket
 
-import cluster as c
+from . import checks as c
 
 
 class Wan:

@@ -1,23 +1,11 @@
 """A three-member etcd on loopback."""
 
-import contextlib
 import os
-import random
-import socket
 import subprocess
 
+from .process import free_ports
+
 MEMBERS = 3
-
-
-def free_ports(count):
-    """Returns free loopback ports below those that `homeport init` and outgoing connections use."""
-    ports = []
-    for port in range(random.randrange(1100, 9700), 10000):
-        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
-            ports.append(port)
-        if len(ports) == count:
-            return ports
-    raise AssertionError(f"there are no {count} free ports")
 
 
 class Etcd:

@@ -18,6 +18,7 @@ class Api:
     answers = None  # a list gets (method, path, status, JSON) of all that any connection is answered
 
     def __init__(self, address, timeout=60, forward=True, tls=None, token=None):
+        self.tls, self.token = tls, token
         self.always = {} if forward else {"Homeport-Forward": "no"}
         if token is not None:
             self.always["Authorization"] = f"Bearer {token}"
@@ -52,14 +53,13 @@ class Api:
         return answer
 
 
-def create(address, kind, name):
+def create(home, kind, name):
     """The three steps of an account, as the C++ client does them, at the gateway of its home. Answers its uin."""
-    home = Api(address)
     uin = home.must("POST", "/v1/uins")["uin"]
     claim = {"kind": kind, "name": name, "uin": uin}
     status, answer = home.post("/v1/names", claim)
     if status == 421:  # out of that gateway's reach
-        answer = Api(answer["home"]["api"]).must("POST", "/v1/names", claim)
+        answer = Api(answer["home"]["api"], tls=home.tls, token=home.token).must("POST", "/v1/names", claim)
     if answer["uin"] != uin:
         raise AssertionError(f"the name {name} is taken by {answer}")
     if home.must("POST", "/v1/accounts", {"uin": uin, "kind": kind, "name": name}) != {"changed": True}:
@@ -67,9 +67,9 @@ def create(address, kind, name):
     return uin
 
 
-def register(address, user, install):
+def register(home, user, install):
     """The number of a device of the user, at the gateway of its home."""
-    return Api(address).must("POST", f"/v1/users/{user}/devices", {"install": str(install), "name": "phone"})["device"]
+    return home.must("POST", f"/v1/users/{user}/devices", {"install": str(install), "name": "phone"})["device"]
 
 
 class Closed(Exception):

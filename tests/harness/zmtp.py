@@ -4,9 +4,12 @@ import socket
 import struct
 
 
-def connect(endpoint):
-    host, port = endpoint.removeprefix("tcp://").rsplit(":", 1)
-    return socket.create_connection((host, int(port)), timeout=10)
+def connect(endpoint, tls=None):
+    host, port = endpoint.split("://")[-1].rsplit(":", 1)
+    host = host.strip("[]")
+    sock = socket.create_connection((host, int(port)), timeout=60)
+    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    return tls.wrap_socket(sock, server_hostname=host) if tls else sock
 
 
 def read_exactly(sock, size):
@@ -25,9 +28,9 @@ def frame(body, flags=0):
     return struct.pack(">BB", flags, len(body)) + body
 
 
-def dealer(endpoint):
+def dealer(endpoint, tls=None):
     """A connected socket after the handshake."""
-    return greet(connect(endpoint))
+    return greet(connect(endpoint, tls))
 
 
 def greet(sock):

@@ -11,8 +11,8 @@ try:
     import jsonschema
     import yaml
 except ImportError as missing:
-    import cluster
-    cluster.fail_in_ci(missing)
+    import checks
+    checks.fail_in_ci(missing)
     print(f"skipped: answers are not held against the OpenAPI file: {missing}")
     sys.exit(0)
 
