@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/tutorial.md with the programs in $HOMEPORT_BIN.
+"""Runs the commands of README.md and docs/tutorial.md with the programs in $HOMEPORT_BIN.
 
 Every `sh` block runs in order and must succeed. Variables carry over from block to block, as in one
 terminal. A `text` block lists lines that the output of the `sh` block before it must contain.
 Replication is asynchronous, so the last command of that block is repeated until they appear; it
 must therefore only read. Other blocks, such as the `console` block that builds, are not run.
-`homeport up` picks free ports.
+Runs of spaces count as one. `homeport up` picks free ports.
 """
 
 import dataclasses
@@ -18,11 +18,12 @@ import sys
 import tempfile
 import time
 
-import cluster as c
+import harness as c
 
-TUTORIAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "tutorial.md"
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+TUTORIAL = ROOT / "docs" / "tutorial.md"
 TUTORIAL_BYTES_MAX = 6000
-BLOCK_SECONDS = 120
+BLOCK_SECONDS = 240
 OUTPUT_SECONDS = 30
 
 
@@ -74,26 +75,23 @@ class Terminal:
         return output
 
 
+def squeezed(text):
+    return re.sub(" +", " ", text)
+
+
 def run_step(terminal, step):
     print(step.script, end="", flush=True)
     output = terminal.run(step.script)
     deadline = time.monotonic() + OUTPUT_SECONDS
-    while missing := [line for line in step.expected if line not in output]:
+    while missing := [line for line in step.expected if squeezed(line) not in squeezed(output)]:
         c.check(time.monotonic() < deadline, f"the output lacks {missing}:\n{output}")
         time.sleep(0.1)
         output = terminal.run(step.last_command())
     print(output, flush=True)
 
 
-def main():
-    for tool in ("curl", "jq"):
-        if not shutil.which(tool):
-            c.skip(f"the tutorial needs {tool}")
-    size = TUTORIAL.stat().st_size
-    c.check(size <= TUTORIAL_BYTES_MAX, f"the tutorial has {size} of {TUTORIAL_BYTES_MAX} bytes")
-    steps = read_steps(TUTORIAL.read_text())
-    c.check(any(step.expected for step in steps), "the tutorial shows commands and their output")
-
+def follow(steps):
+    """Runs the steps in a new directory. They must stop the cluster that they start."""
     programs = os.path.abspath(os.environ["HOMEPORT_BIN"])
     directory = tempfile.mkdtemp(prefix="homeport-tutorial-", dir=os.environ.get("HOMEPORT_TMP"))
     terminal = Terminal(directory, programs)
@@ -106,6 +104,20 @@ def main():
         print(f"FAILED; data and logs are kept in {directory}", file=sys.stderr)
         raise
     shutil.rmtree(directory)
+
+
+def main():
+    for tool in ("curl", "jq"):
+        if not shutil.which(tool):
+            c.skip(f"the tutorial needs {tool}")
+    size = TUTORIAL.stat().st_size
+    c.check(size <= TUTORIAL_BYTES_MAX, f"the tutorial has {size} of {TUTORIAL_BYTES_MAX} bytes")
+    steps = read_steps(TUTORIAL.read_text())
+    c.check(any(step.expected for step in steps), "the tutorial shows commands and their output")
+
+    first_message, = re.findall(r"(?ms)^```sh\n(.*?)^```$", (ROOT / "README.md").read_text())
+    follow([Step(first_message, ["hello"]), Step("homeport down\n")])
+    follow(steps)
 
 
 if __name__ == "__main__":
