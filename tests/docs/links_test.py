@@ -1,9 +1,14 @@
 #!/usr/bin/env python3
-"""Checks every relative link and anchor in the Markdown files that git tracks.
+"""Checks every relative link and anchor in Markdown, and every page that another file names.
 
 A link must lead to a tracked file, or to a directory that contains one, so that it also works in a
 fresh clone. An anchor must name a heading of the target page, spelled as GitHub spells it. Links
-with a scheme, such as https:, are not followed. Outside a git checkout the test is skipped.
+with a scheme, such as https:, are not followed.
+
+Source comments, messages, alert rules, the console and packaging cite a page by its path, which may
+be followed by an #anchor, or by a comma and a section's title in quotes. Both must exist.
+
+Outside a git checkout the test is skipped.
 """
 
 import collections
@@ -28,10 +33,24 @@ LINKS = (
     re.compile(r'<(?:a|img) [^>]*?(?:href|src)="([^"]+)"'),
 )
 
+CITATION = re.compile(r'(?<![\w./*{}$-])([\w./-]*\w\.md)\b(?:#([\w-]+)|, "([A-Z][^"\n]*)")?')
+# A line break inside a comment, or an escaped one inside a string.
+CONTINUATION = re.compile(r"(\\)\n *|\n *(?://|#|\*) +")
+WEB_ADDRESS = re.compile(r"https?://\S+")
+INSTALLED_ROOT = re.compile(r".*share/doc/homeport/")
+# Recordings of a release describe that release, and tests of checkers make up their pages.
+NOT_CITING = re.compile(r"tests/compat/[0-9a-f]{7}/|tests/docs/|tests/scripts/|.*\.md$")
+ABSENT_ON_PURPOSE = "no-such-section"
+
 
 def blank(pattern, text):
     """Returns the text without the matches, with line numbers unchanged."""
     return pattern.sub(lambda match: "\n" * match[0].count("\n"), text)
+
+
+def slug_of(heading):
+    words = re.sub(r"\[([^\]]*)\]\([^)]*\)", r"\1", heading)
+    return re.sub(r"[^\w\- ]", "", words.lower()).replace(" ", "-")
 
 
 def anchors_of(markdown):
@@ -39,8 +58,7 @@ def anchors_of(markdown):
     anchors = set(HTML_ANCHOR.findall(text))
     seen = collections.Counter()
     for heading in HEADING.findall(text):
-        words = re.sub(r"\[([^\]]*)\]\([^)]*\)", r"\1", heading)
-        slug = re.sub(r"[^\w\- ]", "", words.lower()).replace(" ", "-")
+        slug = slug_of(heading)
         anchors.add(f"{slug}-{seen[slug]}" if seen[slug] else slug)
         seen[slug] += 1
     return anchors
@@ -74,6 +92,28 @@ def broken_links(pages, files):
     return problems
 
 
+def broken_citations(sources, pages):
+    """Returns one message per missing page or section. Both arguments map paths to text.
+
+    A cited path starts at the citing file's folder, at the root or at docs/.
+    """
+    anchors = {path: anchors_of(markdown) for path, markdown in pages.items()}
+    problems = []
+    for source, text in sorted(sources.items()):
+        text = CONTINUATION.sub(lambda match: "" if match[1] else " ", WEB_ADDRESS.sub("", text))
+        for citation in CITATION.finditer(text):
+            path = INSTALLED_ROOT.sub("", citation[1]).lstrip("/")
+            candidates = (posixpath.normpath(posixpath.join(folder, path))
+                          for folder in (posixpath.dirname(source), "", "docs"))
+            page = next((candidate for candidate in candidates if candidate in pages), None)
+            anchor = citation[2] or slug_of(citation[3] or "")
+            if not page:
+                problems.append(f"{source}: {citation[0]}: git tracks no such page")
+            elif anchor not in {"", ABSENT_ON_PURPOSE, *anchors[page]}:
+                problems.append(f"{source}: {citation[0]}: no such heading")
+    return problems
+
+
 class CheckerTest(unittest.TestCase):
     def problems(self, markdown):
         pages = {"docs/a.md": markdown,
@@ -100,15 +140,53 @@ class CheckerTest(unittest.TestCase):
                 self.assertEqual(1, len(self.problems(markdown)))
 
 
+class CitationCheckerTest(unittest.TestCase):
+    def problems(self, text):
+        return broken_citations({"src/a.cc": text},
+                                {"docs/a.md": "## A full disk\n", "src/README.md": ""})
+
+    def test_accepts_pages_and_sections(self):
+        self.assertEqual([], self.problems(
+            '// README.md, ../docs/a.md and docs/a.md, "A full\n// disk". "a.md#a-full-disk"\n'
+            "file:///usr/share/doc/homeport/docs/a.md#a-full-disk"))
+
+    def test_ignores_patterns_and_web_addresses(self):
+        self.assertEqual([], self.problems("docs/*.md ${page}.md https://example.org/no.md"))
+
+    def test_finds_each_kind_of_broken_citation(self):
+        for text in ("// See docs/no.md.", '"no.md"', "src/a.md", '"a.md#no"', '(docs/a.md, "No")',
+                     '// docs/a.md,\n// "A full\n// log"', '"docs/a.md\\\n  #no"',
+                     "file:///usr/share/doc/homeport/docs/a.md#no"):
+            with self.subTest(text):
+                self.assertEqual(1, len(self.problems(text)))
+
+
 class RepositoryTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.files = cls.listed_by_git("ls-files", "-z")
+        cls.pages = cls.read(path for path in cls.files if path.endswith(".md"))
+
+    @staticmethod
+    def listed_by_git(*arguments):
+        listed = subprocess.check_output(["git", *arguments], cwd=ROOT, text=True)
+        return [path for path in listed.split("\0") if path and (ROOT / path).exists()]
+
+    @staticmethod
+    def read(paths):
+        return {path: (ROOT / path).read_text(encoding="utf-8") for path in paths}
+
     def test_every_link_leads_somewhere(self):
-        listed = subprocess.check_output(["git", "ls-files", "-z"], cwd=ROOT, text=True)
-        files = [path for path in listed.split("\0") if path and (ROOT / path).exists()]
-        pages = {path: (ROOT / path).read_text(encoding="utf-8")
-                 for path in files if path.endswith(".md")}
-        self.assertIn("README.md", pages)
-        if problems := broken_links(pages, files):
+        self.assertIn("README.md", self.pages)
+        if problems := broken_links(self.pages, self.files):
             self.fail("broken links:\n" + "\n".join(problems))
+
+    def test_every_cited_page_and_section_exists(self):
+        citing = self.listed_by_git("grep", "-zlIF", ".md")
+        sources = self.read(path for path in citing if not NOT_CITING.match(path))
+        self.assertIn("docker/prometheus/alerts.yml", sources)
+        if problems := broken_citations(sources, self.pages):
+            self.fail("broken citations:\n" + "\n".join(problems))
 
 
 if __name__ == "__main__":
