@@ -21,7 +21,7 @@ PROGRAMS = ("homeport", "homeportd")
 # The pages keep their relative paths, so that the links between them work.
 MANUAL = ("README.md", "docs/**/*.md", "docs/*.yaml", "docs/images/*", "bench/README.md",
           "bench/baselines/README.md", "docker/README.md", "quorum_queue/README.md",
-          "tests/models/README.md")
+          "tests/models/README.md", "CHANGELOG.md")
 
 
 def project_version() -> str:

@@ -50,7 +50,8 @@ class RelayFetcher {
   uint64_t last_number_ = 0;
 };
 
-// Reverses RelayAnswerOf. An empty answer is an empty run; kCorrupt when it is no record of entries of `stream` from `from` on, whole and with their
+// Reverses RelayAnswerOf. An empty answer is an empty run; kCorrupt when it is no record of entries
+// of `stream` from `from` on, whole and with their
 // checksum.
 core::Result<quorum_queue::EntryRun> RunOfRelayAnswer(const RelayEntriesAnswer& answer,
                                                       core::StreamId stream, core::Seq from);

@@ -17,7 +17,7 @@
 //  (2) only the grant's disks count, and both others must answer for every page of every stream
 //  (3) Restored goes out after every entry of every page was stored
 //
-// Why it may be done page by page, at different moments: docs/quorum_queue.md, "Replacing a lost
+// Why it may be done page by page, at different moments: docs/queue_repair.md, "Replacing a lost
 // disk". Not thread safe. Design section 3.
 #pragma once
 
