@@ -1,6 +1,6 @@
 # The chart's image: the one that docker/image.sh makes, and etcd, which each pod also runs.
 #
-#   docker build -t homeport-kubernetes:0.3.0 packaging/helm
+#   docker build -t homeport-kubernetes:0.4.0 packaging/helm
 ARG BASE=homeport:latest
 FROM $BASE
 USER root

@@ -72,7 +72,7 @@ void Draft::TrimGroup(Uin group, uint64_t from, uint64_t through) {
 void Draft::AddIntent(Intent intent, std::vector<Target> targets) {
   bytes_ += kIntentBytes + ContentBytes(intent.message) + intent.erasure.key.size() +
             intent.contact.text.size() + intent.handle.name.size() + intent.handle.spelled.size() +
-            intent.tail.bytes();
+            intent.tail.bytes() + (intent.receipt.undelivered ? kNoteBytes : 0);
   for (const Target& target : targets) bytes_ += kTargetBytes + kNumberBytes * target.users.size();
   intents_.push_back({std::move(intent), std::move(targets)});
 }

@@ -48,6 +48,7 @@ struct Receipt {
   Mark read = {};
   Mark delivered = {};
   Membership membership = {};  // If this is known, `from` is a group and the marks are unused.
+  std::optional<Undelivered> undelivered = {};  // If this is set, all else is unused.
 };
 // A step in the deletion of an account.
 struct Erasure {
@@ -127,6 +128,8 @@ void FillIntent(const Intent& from, Builder to) {
       FillMark(from.receipt.read, receipt.initRead());
       FillMark(from.receipt.delivered, receipt.initDelivered());
       FillMembership(from.receipt.membership, receipt);
+      if (from.receipt.undelivered)
+        FillUndelivered(*from.receipt.undelivered, receipt.initUndelivered());
       return;
     }
     case IntentKind::kTell:
@@ -176,6 +179,8 @@ bool ReadIntent(Reader from, Intent* to) {
     const auto receipt = from.getReceipt();
     to->receipt = {Uin(receipt.getFrom()), ReadMark(receipt.getRead()),
                    ReadMark(receipt.getDelivered()), ReadMembership(receipt.getMembership())};
+    if (receipt.hasUndelivered())
+      to->receipt.undelivered = ReadUndelivered(receipt.getUndelivered());
   } else if (from.isTell()) {
     to->kind = IntentKind::kTell;
   } else if (from.isHandle()) {

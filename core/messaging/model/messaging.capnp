@@ -72,7 +72,10 @@ struct Conversation { version @0 :UInt16; read @1 :Mark; peersRead @2 :Mark; pee
 struct Record { version @0 :UInt16; value @1 :Data; changedAtMs @2 :Int64; }
 struct RecordTable { version @0 :UInt16; last @1 :UInt64; records @2 :UInt32; bytes @3 :UInt64; }
 # What `from` has read and was delivered of what the addressed user sent.
-struct Receipt { from @0 :UInt64; read @1 :Mark; delivered @2 :Mark; membership @3 :Membership; }
+struct Receipt { from @0 :UInt64; read @1 :Mark; delivered @2 :Mark; membership @3 :Membership; undelivered @4 :Undelivered; }
+
+# See values/undelivered.h.
+struct Undelivered { reason @0 :UInt8; to @1 :UInt64; message @2 :UInt64; clientMessageId @3 :UInt64; revision @4 :Stamp; }
 struct Name { version @0 :UInt16; kind @1 :UInt8; uin @2 :UInt64; }
 # A name that is unique in the cluster, at the home of its partition. docs/names.md.
 struct Handle {
@@ -116,6 +119,18 @@ struct HandleNews {
   heir @7 :UInt64;
 }
 struct Member { version @0 :UInt16; joinedAtMs @1 :Int64; }
+
+# See member_history.h.
+struct MemberHistory { version @0 :UInt16; row @1 :Stamp; changes @2 :List(MemberChange); }
+struct MemberChange {
+  atUs @0 :Int64;
+  afterSeq @1 :UInt64;
+  isMember @2 :Bool;
+  isVoluntary @3 :Bool;
+  isLate @4 :Bool;
+  isPending @5 :Bool;
+  isImplied @6 :Bool;
+}
 # What an operator ordered of a region last, as one region knows it: the highest number counts, then the highest writer.
 struct RegionState {
   version @0 :UInt16;
@@ -180,6 +195,7 @@ struct Counters {
   told @11 :Stamp;             # senders were told of what was delivered up to here
   telling @12 :Bool;           # more of it is told by and by
   recordTables @13 :UInt16;
+  membersChangedUs @14 :Int64;  # A group's clock: the time of its last change of membership.
 }
 struct DevicePosition { number @0 :UInt16; seenAtMs @1 :Int64; acknowledged @2 :Stamp; }
 struct Device { version @0 :UInt16; install @1 :UInt64; name @2 :Data; registeredAtMs @3 :Int64; }
@@ -197,13 +213,14 @@ struct Remembered {
   content @9 :Content;
 }
 
-# Present only for a message that has a content type or has been edited.
+# Present only for a message that has a content type, has been edited or goes to a group.
 struct Content {
   type @0 :Data;
   revision @1 :Stamp;
   editedAtMs @2 :Int64;  # In a Message.
   firstEpoch @3 :Stamp;  # In a Remembered: the epoch of the row before its first edit.
   notice @4 :Stamp;      # In a Remembered: the position of the item that announces the last edit.
+  membersKnownUs @5 :Int64;  # In a Message. See rows.h.
 }
 
 struct Message {
@@ -226,6 +243,8 @@ struct GroupMessage {
   atMs @6 :Int64;              # when it came into the group; 0: older, as it was sent
   toSender @7 :Bool;           # as in Intent
   isEdit @8 :Bool;  # It announces an edit. With `recalled`, a later change has replaced it.
+  postedUs @9 :Int64;  # These two are on the group's clock, or 0.
+  editedUs @10 :Int64;
 }
 struct GroupEvent { kind @0 :UInt8; subject @1 :UInt64; text @2 :Data; }   # kind 0: none
 struct InboxItem {
@@ -239,6 +258,8 @@ struct InboxItem {
   isRecall @6 :Bool;
   to @7 :UInt64;                         # one to one, sent by the inbox's owner: to whom
   isEdit @8 :Bool;  # As in GroupMessage.
+  # Such an item also has `isEdit` and `recalled`, so that older versions skip it.
+  undelivered @9 :UInt8;
 }
 
 # ---- stream entries. An entry of zero bytes is a writer's Open.

@@ -238,11 +238,12 @@ void FillMessage(const Message& message, wire::Message::Builder builder) {
   builder.setBody(Data(message.body));
   builder.setTakeover(message.epoch.takeover);
   builder.setMove(message.epoch.move);
-  if (message.content_type.empty() && message.revision == Stamp()) return;
+  if (!message.has_content()) return;
   auto content = builder.initContent();
   content.setType(Data(message.content_type));
   if (message.revision != Stamp()) FillStamp(message.revision, content.initRevision());
   content.setEditedAtMs(message.edited_at_ms);
+  content.setMembersKnownUs(message.members_known_us);
 }
 
 Message ReadMessage(wire::Message::Reader reader) {
@@ -257,6 +258,7 @@ Message ReadMessage(wire::Message::Reader reader) {
   message.content_type = View(content.getType());
   message.revision = ReadStamp(content.getRevision());
   message.edited_at_ms = content.getEditedAtMs();
+  message.members_known_us = content.getMembersKnownUs();
   return message;
 }
 
@@ -270,6 +272,8 @@ std::string EncodeGroupMessage(const GroupMessage& message) {
     out.setAtMs(message.at_ms);
     out.setToSender(message.to_sender);
     out.setIsEdit(message.is_edit);
+    out.setPostedUs(message.posted_us);
+    out.setEditedUs(message.edited_us);
     if (message.event == GroupEvent()) return;
     auto event = out.initEvent();
     event.setKind(static_cast<uint8_t>(message.event.kind));
@@ -293,7 +297,9 @@ std::optional<GroupMessage> DecodeGroupMessage(std::string_view bytes) {
                 in.getIsRecall(),
                 in.getAtMs(),
                 in.getToSender(),
-                in.getIsEdit()};
+                in.getIsEdit(),
+                in.getPostedUs(),
+                in.getEditedUs()};
         return {};
       });
 }
@@ -305,6 +311,7 @@ std::string EncodeInboxItem(const InboxItem& item) {
     out.setRecalled(item.recalled);
     out.setIsRecall(item.is_recall);
     out.setIsEdit(item.is_edit);
+    out.setUndelivered(static_cast<uint8_t>(item.undelivered));
     out.setTo(item.to.value());
     if (item.message.has_value()) {
       FillMessage(*item.message, out.initMessage());
@@ -322,6 +329,7 @@ std::optional<InboxItem> DecodeInboxItem(std::string_view bytes) {
     out->recalled = in.getRecalled();
     out->is_recall = in.getIsRecall();
     out->is_edit = in.getIsEdit();
+    out->undelivered = static_cast<Undelivered::Reason>(in.getUndelivered());
     out->to = Uin(in.getTo());
     switch (in.which()) {
       case wire::InboxItem::MESSAGE:

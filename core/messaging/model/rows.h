@@ -72,11 +72,18 @@ struct Message {
   std::string content_type = {};
   Stamp revision = {};  // The sender's epoch and a count, or Stamp() if it has not been edited.
   int64_t edited_at_ms = 0;
+  // For a post or its edit, the group's clock as the sender's home knew it (member_history.h). It
+  // is 0 if an older version accepted the message, and negative if the members were not known.
+  int64_t members_known_us = 0;
+
+  bool has_content() const {
+    return !content_type.empty() || revision != Stamp() || members_known_us != 0;
+  }
 };
 // Returns about how many bytes the body, the content type and the revision take in an entry.
 inline uint64_t ContentBytes(const Message& message) {
-  constexpr uint64_t kContentStructBytes = 64;
-  if (message.content_type.empty() && message.revision == Stamp()) return message.body.size();
+  constexpr uint64_t kContentStructBytes = 72;
+  if (!message.has_content()) return message.body.size();
   return message.body.size() + message.content_type.size() + kContentStructBytes;
 }
 void FillMessage(const Message& message, wire::Message::Builder builder);
@@ -91,6 +98,9 @@ struct GroupMessage {
   int64_t at_ms = 0;       // when it came into the group
   bool to_sender = false;  // its sender got it, too
   bool is_edit = false;    // It announces an edit. With `recalled`, a later change has replaced it.
+  // When it was sent and last edited, on the group's clock. Older versions leave them 0.
+  int64_t posted_us = 0;
+  int64_t edited_us = 0;
 };
 std::string EncodeGroupMessage(const GroupMessage& message);
 std::optional<GroupMessage> DecodeGroupMessage(std::string_view bytes);
@@ -105,6 +115,8 @@ struct InboxItem {
   bool is_recall = false;
   Uin to = {};           // one to one, sent by the inbox's owner: to whom
   bool is_edit = false;  // As in GroupMessage.
+  // If this is set, the item says that the owner's message was not delivered to `to`.
+  Undelivered::Reason undelivered = Undelivered::Reason::kNone;
 };
 std::string EncodeInboxItem(const InboxItem& item);
 std::optional<InboxItem> DecodeInboxItem(std::string_view bytes);

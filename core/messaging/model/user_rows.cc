@@ -32,6 +32,7 @@ std::string EncodeCounters(const Counters& counters) {
     if (counters.told != Stamp()) FillStamp(counters.told, out.initTold());
     out.setTelling(counters.telling);
     out.setRecordTables(counters.record_tables);
+    out.setMembersChangedUs(counters.members_changed_us);
     if (counters.devices.empty()) return;
     auto devices = out.initDevices(static_cast<unsigned>(counters.devices.size()));
     for (unsigned i = 0; i < devices.size(); ++i) {
@@ -57,6 +58,7 @@ std::optional<Counters> DecodeCounters(std::string_view bytes) {
     out->told = ReadStamp(in.getTold());
     out->telling = in.getTelling();
     out->record_tables = in.getRecordTables();
+    out->members_changed_us = in.getMembersChangedUs();
     for (const auto device : in.getDevices()) {
       out->devices.push_back({DeviceNumber(device.getNumber()), device.getSeenAtMs(),
                               ReadStamp(device.getAcknowledged())});

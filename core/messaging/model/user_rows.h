@@ -38,6 +38,7 @@ struct Counters {
   Stamp told = {};       // senders were told of what was delivered up to here
   bool telling = false;  // more of it is told by and by
   uint16_t record_tables = 0;
+  int64_t members_changed_us = 0;  // A group's clock. See member_history.h.
   bool operator==(const Counters&) const = default;
 
   DevicePosition* Find(DeviceNumber device);

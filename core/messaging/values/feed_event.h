@@ -64,6 +64,8 @@ struct FeedChange {
   StreamId stream = {};
   Seq first = {};
   Seq last = {};
+  // For a new post, if the request asks for them: the current members who have received it.
+  std::optional<std::vector<Uin>> recipients = {};
 };
 
 }  // namespace homeport::core

@@ -11,6 +11,7 @@
 #include "core/messaging/values/account.h"
 #include "core/messaging/values/contact.h"
 #include "core/messaging/values/handle.h"
+#include "core/messaging/values/undelivered.h"
 
 namespace homeport::core {
 
@@ -126,6 +127,7 @@ struct SyncPage {
   std::optional<SyncAcknowledgement> acknowledges;  // when a device brought a snapshot
   // Whose message, not here yet, the page ended before; 0: none.
   Uin awaits_group = {};
+  std::vector<Undelivered> undelivered = {};
 };
 struct SyncLimits {
   size_t items_max = 1000;     // rows; one is always allowed
