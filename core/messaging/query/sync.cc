@@ -10,6 +10,7 @@
 #include "core/messaging/model/handles.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
+#include "core/messaging/query/visibility.h"
 
 namespace homeport::core {
 
@@ -222,7 +223,9 @@ class Pager {
         [&](std::string_view key, std::string_view value) {
           found = true;
           SyncMessage message;
-          if (Status status = ReadItem(store_, shards_, value, &message); !status.ok()) {
+          Status status = ReadItem(store_, shards_, value, &message);
+          if (status.ok()) status = Visibility(&store_, shards_).Redact(next_.user, &message);
+          if (!status.ok()) {
             const bool is_awaited = status.code() == Code::kUnavailable;
             if (is_awaited && IsBeyondCut(store_, shards_, message.group, message.group_seq)) {
               next_.messages = PlaceOfInboxKey(key).stamp;
@@ -232,7 +235,13 @@ class Pager {
             page_->awaits_group = message.group;
             return false;
           }
-          if (message.is_edit && message.recalled) {  // A later item has replaced it.
+          if (message.is_edit && message.recalled) {  // It is a notice, or has been replaced.
+            if (const auto reason = DecodeInboxItem(value)->undelivered;
+                reason != Undelivered::Reason::kNone) {
+              if (!Take(0)) return false;
+              page_->undelivered.push_back(
+                  {reason, message.to, message.id, message.client_message, message.revision});
+            }
             next_.messages = PlaceOfInboxKey(key).stamp;
             return true;
           }

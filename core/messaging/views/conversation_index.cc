@@ -70,8 +70,11 @@ ConversationIndex::ConversationIndex(const StoreView* store, uint16_t shards, Ui
 bool ConversationIndex::Take(const Stamp& position, std::string_view value) {
   SyncMessage message;
   const Status read = ReadItem(store_, shards_, value, &message);
-  if (read.code() == Code::kUnavailable)
-    return IsBeyondCut(store_, shards_, message.group, message.group_seq);
+  if (read.code() == Code::kUnavailable &&
+      !IsBeyondCut(store_, shards_, message.group, message.group_seq)) {
+    awaited_group_ = message.group;
+    return false;
+  }
   if (!read.ok() || message.is_recall || message.is_edit || message.expired) return true;
   const bool is_received = message.sender != user_ && message.event.kind == GroupEventKind::kNone;
   unindexed_[message.with()].push_back({position, is_received});

@@ -33,6 +33,8 @@ class ConversationIndex {
   // If this is false, AddBlock must run before the reads below give correct results.
   bool is_complete() const { return is_complete_; }
   size_t unindexed_items() const { return scanned_; }
+  // If this is not 0, the reads below end before a message of that group that has not arrived yet.
+  Uin awaited_group() const { return awaited_group_; }
 
   // Visits each conversation whose last item is before `before`, newest first, while `visit`
   // returns true.
@@ -73,6 +75,7 @@ class ConversationIndex {
   size_t scanned_ = 0;
   bool is_complete_ = true;
   bool has_gap_ = false;
+  Uin awaited_group_;
 };
 
 }  // namespace homeport::core

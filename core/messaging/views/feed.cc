@@ -8,6 +8,7 @@
 #include "core/messaging/model/row_codec.h"
 #include "core/messaging/query/queries.h"
 #include "core/messaging/query/records.h"
+#include "core/messaging/query/visibility.h"
 #include "core/messaging/views/cursor.h"
 #include "core/messaging/views/messages.h"
 #include "core/planted.h"
@@ -16,6 +17,7 @@ namespace homeport::core {
 namespace {
 
 constexpr std::string_view kFeedPurpose = "feed";
+constexpr size_t kMemberRowsBytes = 256;  // About what is read to examine one member.
 
 // The last row of a stream that has been deleted.
 struct Expired {
@@ -135,7 +137,8 @@ class FeedReader {
   }
 
   // The streams take turns, also from page to page, until none of them can advance.
-  FeedItems Read() {
+  FeedItems Read(bool lists_recipients) {
+    lists_recipients_ = lists_recipients;
     for (size_t idle = 0; idle < ends_.size() && !IsFull();) {
       turn_ = (turn_ + 1) % ends_.size();
       const Progress before = read_[ends_[turn_].stream];
@@ -197,11 +200,19 @@ class FeedReader {
     }
     for (; at->notes < row.notes.size(); ++at->notes) {
       if (IsFull()) return false;
-      const FeedItem& item = items_.emplace_back(
+      FeedItem& item = items_.emplace_back(
           ItemOf(store_, context_.shards, row.notes[at->notes], row.at_ms, &record_keys_));
       if (item.message) bytes_ += item.message->body.size();
       if (item.change.value) bytes_ += item.change.value->size();
       if (item.account) bytes_ += kProfileBytesMax;
+      if (lists_recipients_ && item.message && item.message->group != Uin() &&
+          item.change.type == FeedType::kMessageCreated) {
+        size_t examined = 0;
+        item.change.recipients =
+            Visibility(&store_, context_.shards)
+                .RecipientsOf(item.message->group, item.message->group_seq, &examined);
+        bytes_ += examined * kMemberRowsBytes;
+      }
     }
     *at = {at->through + 1};
     return true;
@@ -214,6 +225,7 @@ class FeedReader {
   std::vector<Position> ends_;
   std::map<StreamId, Progress> read_;
   size_t turn_ = 0;
+  bool lists_recipients_ = false;
   RecordKeys record_keys_;
   std::vector<FeedItem> items_;
   size_t bytes_ = 0;
@@ -222,10 +234,11 @@ class FeedReader {
 }  // namespace
 
 Result<FeedItems> ReadFeed(const StoreView& store, const SyncContext& context,
-                           std::string_view cursor, const SyncLimits& limits) {
+                           std::string_view cursor, const SyncLimits& limits,
+                           bool lists_recipients) {
   FeedReader reader(store, context, limits);
   RETURN_IF_ERROR(reader.StartAt(cursor));
-  return reader.Read();
+  return reader.Read(lists_recipients);
 }
 
 void ExpireFeed(const StoreView& store, StreamId stream, int64_t before_ms, size_t rows_max,

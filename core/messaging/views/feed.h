@@ -26,9 +26,11 @@ struct FeedItems {
   bool more = false;  // The page is full.
 };
 
-// Returns kBadRequest for a cursor that this cluster did not issue.
+// Returns kBadRequest for a cursor that this cluster did not issue. `lists_recipients` applies to
+// new posts.
 Result<FeedItems> ReadFeed(const StoreView& store, const SyncContext& context,
-                           std::string_view cursor, const SyncLimits& limits);
+                           std::string_view cursor, const SyncLimits& limits,
+                           bool lists_recipients = false);
 
 // Deletes up to `rows_max` of the stream's oldest rows, if they were written before `before_ms`.
 void ExpireFeed(const StoreView& store, StreamId stream, int64_t before_ms, size_t rows_max,

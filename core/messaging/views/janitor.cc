@@ -3,6 +3,7 @@
 #include <algorithm>
 #include "core/messaging/entries/entry.h"
 #include "core/messaging/entries/takeovers.h"
+#include "core/messaging/query/member_history.h"
 #include "core/messaging/views/conversations.h"
 #include "core/messaging/views/feed.h"
 
@@ -120,15 +121,20 @@ void Janitor::SweepMember(std::string_view key, const Row& row, WallMs wall,
     return;
   }
   if (is_indexed) batch->Delete(membership);
-  if (row.value.size() != sizeof(uint64_t)) return;
+  // With `keep_history`, a former member's history decides for ever which edits it may read.
+  if (row.value.size() != sizeof(uint64_t) || options_.keeps_history) return;
 
   // The tombstone keeps the group's messages for the former member's devices. It also outranks the
   // rows that a former home, or a failed region's tail, may still bring.
   const auto left_ms = static_cast<int64_t>(DecodeNumber(row.value));
   if (left_ms > (wall - options_.group_retention - 2 * options_.RetryWindow()).count()) return;
   if (store_.Get(OutrunKey(shard_, OwnerOfKey(key)))) return;
-  if (left_ms > NeededByTailsUntil(store_, options_, shard_, LoadTakeovers(store_).count()))
-    batch->Delete(key);
+  if (left_ms <= NeededByTailsUntil(store_, options_, shard_, LoadTakeovers(store_).count()))
+    return;
+  const std::string history = MemberHistoryKey(shard_, OwnerOfKey(key), UserOfMemberKey(key));
+  if (ReadLive(store_, history)) return;  // An older version wrote the tombstone, which must stay.
+  batch->Delete(key);
+  batch->Delete(history);
 }
 
 bool Janitor::HasAllOfFailedRegions() const {

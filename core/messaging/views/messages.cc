@@ -2,14 +2,32 @@
 
 #include "core/messaging/model/keys.h"
 #include "core/messaging/query/sync.h"
+#include "core/messaging/query/visibility.h"
 
 namespace homeport::core {
+namespace {
+
+// A recall at a later home gives the row a later epoch than that of the item.
+Stamp PositionOfCopy(const StoreView& store, ShardId shard, Uin user, const Remembered& copy,
+                     const Stamp& row) {
+  Stamp position = copy.PositionIn(row);
+  while (copy.recalled && !store.Get(InboxKey(shard, user, position))) {
+    const auto earlier =
+        store.Last(InboxPrefix(shard, user), InboxKey(shard, user, {position.epoch, {}}));
+    if (!earlier) break;
+    position.epoch = PlaceOfInboxKey(earlier->first).stamp.epoch;
+  }
+  return position;
+}
+
+}  // namespace
 
 std::optional<SyncMessage> MessageInInbox(const StoreView& store, uint16_t shards, Uin user,
                                           const Stamp& position) {
   const auto item = store.Get(InboxKey(ShardOf(user, shards), user, position));
   SyncMessage message;
   if (!item || !ReadItem(store, shards, *item, &message).ok()) return std::nullopt;
+  if (!Visibility(&store, shards).Redact(user, &message).ok()) return std::nullopt;
   message.epoch = position.epoch;
   message.version = position.version.value();
   return message;
@@ -28,9 +46,11 @@ std::optional<SyncMessage> DeliveredCopy(const StoreView& store, uint16_t shards
   const auto row = ReadRow(store, RememberedKey(ShardOf(to, shards), to, sender, id));
   const auto copy = row && !row->deleted ? DecodeRemembered(row->value) : std::nullopt;
   if (!copy) return std::nullopt;
-  auto message = copy->group_seq != 0
-                     ? MessageInGroup(store, shards, to, copy->group_seq)
-                     : MessageInInbox(store, shards, to, copy->PositionIn(row->stamp));
+  auto message =
+      copy->group_seq != 0
+          ? MessageInGroup(store, shards, to, copy->group_seq)
+          : MessageInInbox(store, shards, to,
+                           PositionOfCopy(store, ShardOf(to, shards), to, *copy, row->stamp));
   if (!message || message->id != copy->message) return std::nullopt;
   if (copy->group_seq == 0) message->to = to;
   message->epoch = {};
