@@ -8,7 +8,7 @@
 #include <string>
 
 #include "core/ids.h"
-#include "core/messaging/evaluate/clock_history.h"
+#include "core/messaging/query/clock_history.h"
 #include "core/store/store.h"
 #include "core/time.h"
 

@@ -17,9 +17,10 @@ Status CheckContent(const Evaluator::Impl& shard, std::string_view body,
                     std::string_view content_type);
 CommandResult Evaluate(Evaluator::Impl& shard, const EditMessage& command);
 // Edits the copy that the `remembered` row at `key` describes. Returns false, and does nothing, if
-// that copy is recalled or has this revision or a later one.
+// that copy is recalled or has this revision or a later one. For a group's copy, `edited_us` is the
+// time of the edit on the group's clock.
 bool ApplyEdit(Evaluator::Impl& shard, const std::string& key, const Message& message,
-               bool to_sender);
+               bool to_sender, int64_t edited_us = 0);
 // Removes the body from the item that announced the last edit of the owner's copy, if there is one.
 void DropEditNotice(Evaluator::Impl& shard, Uin owner, const Remembered& copy, Uin sender);
 
@@ -41,5 +42,20 @@ void RemoveDeletedMember(Evaluator::Impl& shard, Uin group, Uin user);
 // Sends the user's home a change of membership for which the group posts no event.
 void SendMembership(Evaluator::Impl& shard, Uin group, Uin user, const Membership& membership);
 Status WasDeleted(Uin uin);
+
+// ---- No acknowledged command is dropped silently.
+
+// Tells the sender of a message, an edit or a contact request that `to` did not get it. It does
+// nothing for any other intent.
+void ReportUndelivered(Evaluator::Impl& shard, Uin to, const Intent& intent,
+                       Undelivered::Reason reason);
+// The same at the home of `to`, which then also refuses the message's later copies and edits.
+void RefuseDelivery(Evaluator::Impl& shard, Uin to, const Message& message,
+                    Undelivered::Reason reason);
+// Puts such a report into its sender's inbox.
+void FileUndelivered(Evaluator::Impl& shard, Uin user, const Undelivered& notice);
+// Returns whether a failed region's tail would overwrite the row. A command must then write the row
+// even if it changes nothing, because the command is later than the tail.
+bool IsOpenToTail(Evaluator::Impl& shard, const std::string& key);
 
 }  // namespace homeport::core

@@ -32,6 +32,7 @@
 #include "core/messaging/evaluate/evaluator.h"
 #include "core/messaging/model/rows.h"
 #include "core/messaging/model/user_rows.h"
+#include "core/messaging/query/change_index.h"
 #include "core/store/store.h"
 
 namespace homeport::core {
@@ -71,6 +72,7 @@ class GroupMembers {
   std::vector<Uin> Users() const;
   // How many moves (DraftedView::Moved) its addresses take into account.
   uint64_t moves_seen = 0;
+  ChangeIndex changes;
   size_t size() const { return size_; }
   // From now on `total`, which outlives this, has its size added.
   // REQUIRES: empty, and called once.

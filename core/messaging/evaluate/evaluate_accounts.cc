@@ -74,6 +74,7 @@ CommandResult Evaluator::Impl::Create(AccountInfo account) {
         fmt::format("uin {} already belongs to an account of another name or kind; use a fresh uin",
                     uin.value())));
   }
+  const MemberCause cause = account.created_at_ms == 0 ? MemberCause::kCommand : MemberCause::kTail;
   if (account.created_at_ms == 0) account.created_at_ms = now_ms();
   account.epoch = birth.epoch;
   const Stamp stamp{account.epoch, NextAccountVersion(uin)};
@@ -82,7 +83,7 @@ CommandResult Evaluator::Impl::Create(AccountInfo account) {
   view.AccountDrafted(uin);
   if (account.owner != Uin()) {
     bool added = false;
-    const Status status = AddTo(uin, account.owner, &added);
+    const Status status = AddTo(uin, account.owner, &added, cause);
     CHECK(status.ok() && added, "a new group has room for its owner", status);
     PostEvent(uin, account.owner, {GroupEventKind::kCreated, {}, account.title});
   }
@@ -121,7 +122,7 @@ CommandResult Evaluator::Impl::operator()(const SetProfile& command) {
   }
   CommandResult result;
   result.changed = wanted != account->fields;
-  if (!result.changed) return result;
+  if (!result.changed && !IsOpenToTail(*this, key)) return result;
   account->fields = std::move(wanted);
   PutChanged(std::move(*account));
   return result;

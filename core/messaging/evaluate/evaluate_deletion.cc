@@ -63,8 +63,19 @@ void EraseRows(Evaluator::Impl& shard, Uin uin, const std::string& from) {
   }
 }
 
-// A failed region's tail is dropped for a deleted user, except for what removes data elsewhere.
+// A failed region's tail is dropped for a deleted user, except for what concerns other accounts.
 void UnlinkTail(Evaluator::Impl& shard, Uin user, const TailNews& tail) {
+  for (const Message& message : tail.messages) {
+    const auto row = std::ranges::find(
+        tail.rows, shard.RememberedKeyOf(user, kSentByOwner, message.client_message),
+        &TailRow::key);
+    const auto sent = row != tail.rows.end() ? DecodeRemembered(row->value) : std::nullopt;
+    if (!sent || sent->to == Uin()) continue;
+    Intent accepted;
+    accepted.kind = IntentKind::kAccepted;
+    accepted.message = message;
+    shard.SendTo(sent->to, std::move(accepted));
+  }
   for (const TailRow& row : tail.rows) {
     const std::optional<Table> table = ReplicatedTableOf(row.key);
     if (table == Table::kContact &&
@@ -87,6 +98,8 @@ CommandResult DeleteIfAllowed(Evaluator::Impl& shard, Uin uin, AccountKind kind,
   if (!allowed.ok()) return Refused(std::move(allowed));
   if (!shard.has_chat_format) return Refused(NotFinalized("deleting an account"));
   BeginDeletion(shard, uin);
+  // The response waits until the owner's home has this. The other members are told later.
+  if (residence.owner != Uin()) SendMembership(shard, uin, residence.owner, {kLastStamp, false});
   result.changed = true;
   return result;
 }
@@ -162,7 +175,7 @@ void TakeForDeleted(Evaluator::Impl& shard, Uin uin, const Intent& intent) {
       if (intent.contact.half.wants) EndContact(shard, uin, intent.contact.from);
       return;
     default:
-      return;
+      return ReportUndelivered(shard, uin, intent, Undelivered::Reason::kNoAccount);
   }
 }
 
@@ -185,7 +198,7 @@ void RemoveDeletedMember(Evaluator::Impl& shard, Uin group, Uin user) {
   if (!shard.CheckServed(group, AccountKind::kGroup, "group").ok()) return;
   const bool was_member = shard.view.MembersOf(group).Contains(user);
   if (was_member) {
-    shard.RemoveFrom(group, user);
+    shard.RemoveFrom(group, user, MemberCause::kOwnLeave);
     ConfirmDeletion(shard, user);
   }
   if (shard.view.ResidenceOf(group).owner == user) {

@@ -82,7 +82,10 @@ CommandResult Evaluator::Impl::operator()(const RemoveDevice& command) {
   result.changed = std::erase_if(counters.devices, [&](const DevicePosition& device) {
                      return device.number == command.device;
                    }) > 0;
-  if (!result.changed) return result;
+  const bool may_be_in_tail = command.device != DeviceNumber() &&
+                              command.device <= counters.last_device &&
+                              IsOpenToTail(*this, DeviceKey(shard(), command.user, command.device));
+  if (!result.changed && !may_be_in_tail) return result;
   Delete(DeviceKey(shard(), command.user, command.device),
          {view.ResidenceOf(command.user).at.epoch, NextAccountVersion(command.user)});
   return result;

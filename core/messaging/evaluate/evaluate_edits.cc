@@ -29,42 +29,31 @@ Stamp EditInInbox(Evaluator::Impl& shard, Uin user, const Stamp& position, const
   return next;
 }
 
-// Members who joined after the message must not learn it from its edit.
-void FanOutEdit(Evaluator::Impl& shard, Uin group, const GroupMessage& notice, int64_t posted_ms) {
-  std::vector<Target> targets =
-      shard.view.MembersOf(group).TargetsWithout(notice.to_sender ? Uin() : notice.message.sender);
-  for (Target& target : targets) {
-    std::erase_if(target.users, [&](Uin user) {
-      const auto member = shard.view.FindLive(MemberKey(shard.shard(), group, user));
-      return DecodeMember(member.value_or("")).value_or(0) > posted_ms;
-    });
-  }
-  std::erase_if(targets, [](const Target& target) { return target.users.empty(); });
-  if (targets.empty()) return;
-  Intent fanout;
-  fanout.kind = IntentKind::kFanout;
-  fanout.group = group;
-  fanout.group_seq = notice.group_seq;
-  shard.draft->AddIntent(std::move(fanout), std::move(targets));
-}
-
 Stamp EditInGroup(Evaluator::Impl& shard, Uin group, const Remembered& copy, const Message& message,
-                  bool to_sender) {
+                  bool to_sender, int64_t edited_us) {
   const Stamp next{shard.view.ResidenceOf(group).at.epoch, Version(++shard.view.GroupSeqOf(group))};
-  GroupMessage row{
-      .group_seq = copy.group_seq, .message = message, .at_ms = copy.at_ms, .to_sender = to_sender};
+  GroupMessage row{.group_seq = copy.group_seq,
+                   .message = message,
+                   .at_ms = copy.at_ms,
+                   .to_sender = to_sender,
+                   .edited_us = edited_us};
   if (copy.group_seq > shard.view.CountersOf(group).floor.version.value()) {
-    if (const auto was = shard.FindPosted(group, copy.group_seq))
+    if (const auto was = shard.FindPosted(group, copy.group_seq)) {
       row.message.epoch = was->message.epoch;
+      row.posted_us = was->posted_us;
+    }
     shard.Put(GroupMessageKey(shard.shard(), group, copy.group_seq), next, EncodeGroupMessage(row));
   }
+  Roster(shard, group).FanOut(next.version.value(), row, [&](const MemberHistory& member) {
+    return member.Receives(MomentOf(row)) && member.MayRead({edited_us, next.version.value()});
+  });
   row.group_seq = next.version.value();
   row.at_ms = shard.now_ms();
   row.is_edit = true;
   shard.Put(GroupMessageKey(shard.shard(), group, row.group_seq), next, EncodeGroupMessage(row));
   shard.draft->Note(
       NoteOfMessage(FeedType::kMessageEdited, group, AccountKind::kGroup, next, message));
-  FanOutEdit(shard, group, row, copy.at_ms);
+
   return next;
 }
 
@@ -130,6 +119,10 @@ CommandResult Evaluate(Evaluator::Impl& shard, const EditMessage& command) {
                     command.content_type.empty() ? sent->content_type : command.content_type,
                     {shard.view.ResidenceOf(command.user).at.epoch, sent->revision.version + 1},
                     shard.now_ms()};
+  if (const Residence to = shard.view.ResidenceOf(sent->to);
+      !to.at.known || to.kind == AccountKind::kGroup) {
+    intent.message.members_known_us = MembersKnownUs(shard, sent->to);
+  }
   CommandResult result;
   result.message = sent->message;
   result.changed = ApplyEdit(shard, key, intent.message, sent->to_sender);
@@ -138,7 +131,7 @@ CommandResult Evaluate(Evaluator::Impl& shard, const EditMessage& command) {
 }
 
 bool ApplyEdit(Evaluator::Impl& shard, const std::string& key, const Message& message,
-               bool to_sender) {
+               bool to_sender, int64_t edited_us) {
   if (message.revision == Stamp()) return false;
   std::optional<Remembered> copy = shard.FindRemembered(key);
   if (!copy || copy->recalled || message.revision <= copy->revision) return false;
@@ -148,7 +141,7 @@ bool ApplyEdit(Evaluator::Impl& shard, const std::string& key, const Message& me
   edited.id = copy->message;  // A retry after a failover may have given it another id.
   DropEditNotice(shard, owner, *copy, message.sender);
   if (copy->group_seq != 0) {
-    copy->notice = EditInGroup(shard, owner, *copy, edited, to_sender);
+    copy->notice = EditInGroup(shard, owner, *copy, edited, to_sender, edited_us);
   } else if (copy->inbox_version != 0) {
     copy->notice = EditInInbox(shard, owner, position, *copy, edited);
   }

@@ -10,22 +10,6 @@ namespace {
 // Of what one fan-out parks in one entry; a queue's entry has 4 MiB at most.
 constexpr uint64_t kFanoutParkedBytesMax = 1 << 20;
 
-void WriteMember(Evaluator::Impl& shard, Uin group, Uin user, bool is_member) {
-  const Residence residence = shard.view.ResidenceOf(group);
-  const std::string key = MemberKey(shard.shard(), group, user);
-  const Stamp stamp{residence.at.epoch, shard.NextAccountVersion(group)};
-  if (is_member) {
-    shard.Put(key, stamp, EncodeMember(shard.now_ms()));
-  } else {
-    shard.Delete(key, stamp);
-  }
-  const FeedType type = is_member ? FeedType::kMemberAdded : FeedType::kMemberRemoved;
-  shard.draft->Note(NoteOfRow(type, AccountKind::kGroup, key, stamp));
-  if (shard.has_chat_format && residence.owner == Uin()) {
-    SendMembership(shard, group, user, {stamp, is_member});
-  }
-}
-
 }  // namespace
 
 // Groups: members, owners, events, and messages to all of them.
@@ -40,7 +24,7 @@ Status Evaluator::Impl::CheckMember(Uin user) {
 }
 
 // Makes `user` a member; kTooLarge when the group is full. REQUIRES: CheckMember.
-Status Evaluator::Impl::AddTo(Uin group, Uin user, bool* changed) {
+Status Evaluator::Impl::AddTo(Uin group, Uin user, bool* changed, MemberCause cause) {
   GroupMembers& members = view.MembersOf(group);
   if (members.Contains(user)) return {};
   const bool owned = view.ResidenceOf(group).owner != Uin();
@@ -50,7 +34,7 @@ Status Evaluator::Impl::AddTo(Uin group, Uin user, bool* changed) {
   }
   const HomeOf at = view.ResidenceOf(user).at;
   members.Add(user, {at.home, ShardOf(user, options.shards), at.epoch});
-  WriteMember(*this, group, user, /*is_member=*/true);
+  Roster(*this, group).Write(user, cause);
   *changed = true;
   return {};
 }
@@ -62,9 +46,9 @@ Status Evaluator::Impl::CheckMayLeave(Uin group, Uin user) {
       "the owner cannot leave; transfer the group first, or remove the other members");
 }
 
-void Evaluator::Impl::RemoveFrom(Uin group, Uin user) {
+void Evaluator::Impl::RemoveFrom(Uin group, Uin user, MemberCause cause) {
   view.MembersOf(group).Remove(user);
-  WriteMember(*this, group, user, /*is_member=*/false);
+  Roster(*this, group).Write(user, cause);
 }
 
 CommandResult Evaluator::Impl::operator()(const JoinGroup& command) {
@@ -73,7 +57,10 @@ CommandResult Evaluator::Impl::operator()(const JoinGroup& command) {
   }
   if (Status bad = CheckMember(command.user); !bad.ok()) return Refused(std::move(bad));
   CommandResult result;
-  if (view.MembersOf(command.group).Contains(command.user)) return result;
+  if (view.MembersOf(command.group).Contains(command.user)) {
+    Roster(*this, command.group).Confirm(command.user);
+    return result;
+  }
   if (FindGroup(command.group).closed) {
     return Refused(Status::Refused("the group is closed, so only its owner can add members"));
   }
@@ -96,12 +83,15 @@ CommandResult Evaluator::Impl::operator()(const LeaveGroup& command) {
     return Refused(std::move(bad));
   }
   CommandResult result;
-  if (!view.MembersOf(command.group).Contains(command.user)) return result;
+  if (!view.MembersOf(command.group).Contains(command.user)) {
+    Roster(*this, command.group).Confirm(command.user);
+    return result;
+  }
   if (Status bad = CheckMayLeave(command.group, command.user); !bad.ok()) {
     return Refused(std::move(bad));
   }
   PostEvent(command.group, command.user, {GroupEventKind::kLeft, {}, {}});
-  RemoveFrom(command.group, command.user);
+  RemoveFrom(command.group, command.user, MemberCause::kOwnLeave);
   result.changed = true;
   return result;
 }
@@ -149,8 +139,8 @@ CommandResult Evaluator::Impl::operator()(const RenameGroup& command) {
   AccountInfo group = FindGroup(command.group);
   CommandResult result;
   result.changed = std::exchange(group.title, command.title) != command.title;
+  if (result.changed || IsOpenToTail(*this, AccountKey(shard(), group.uin))) PutChanged(group);
   if (!result.changed) return result;
-  PutChanged(group);
   PostEvent(command.group, command.by, {GroupEventKind::kRenamed, {}, command.title});
   return result;
 }
@@ -162,8 +152,8 @@ CommandResult Evaluator::Impl::operator()(const CloseGroup& command) {
   AccountInfo group = FindGroup(command.group);
   CommandResult result;
   result.changed = std::exchange(group.closed, command.closed) != command.closed;
+  if (result.changed || IsOpenToTail(*this, AccountKey(shard(), group.uin))) PutChanged(group);
   if (!result.changed) return result;
-  PutChanged(group);
   const auto kind = command.closed ? GroupEventKind::kClosed : GroupEventKind::kOpened;
   PostEvent(command.group, command.by, {kind, {}, {}});
   return result;
@@ -181,6 +171,8 @@ CommandResult Evaluator::Impl::operator()(const AddMember& command) {
   result.status = AddTo(command.group, command.user, &result.changed);
   if (result.changed) {
     PostEvent(command.group, command.by, {GroupEventKind::kAdded, command.user, {}});
+  } else if (result.status.ok()) {
+    Roster(*this, command.group).Confirm(command.user);
   }
   return result;
 }
@@ -190,12 +182,15 @@ CommandResult Evaluator::Impl::operator()(const RemoveMember& command) {
     return Refused(std::move(bad));
   }
   CommandResult result;
-  if (!view.MembersOf(command.group).Contains(command.user)) return result;
+  if (!view.MembersOf(command.group).Contains(command.user)) {
+    Roster(*this, command.group).Confirm(command.user);
+    return result;
+  }
   if (Status bad = CheckMayLeave(command.group, command.user); !bad.ok()) {
     return Refused(std::move(bad));
   }
   PostEvent(command.group, command.by, {GroupEventKind::kRemoved, command.user, {}});
-  RemoveFrom(command.group, command.user);
+  RemoveFrom(command.group, command.user, MemberCause::kCommand);
   result.changed = true;
   return result;
 }
@@ -214,8 +209,8 @@ CommandResult Evaluator::Impl::operator()(const TransferGroup& command) {
   AccountInfo group = FindGroup(command.group);
   CommandResult result;
   result.changed = std::exchange(group.owner, command.to) != command.to;
+  if (result.changed || IsOpenToTail(*this, AccountKey(shard(), group.uin))) PutChanged(group);
   if (!result.changed) return result;
-  PutChanged(group);
   PostEvent(command.group, command.by, {GroupEventKind::kTransferred, command.to, {}});
   return result;
 }
@@ -234,7 +229,7 @@ void Evaluator::Impl::PostEvent(Uin group, Uin by, GroupEvent event) {
                           .message = message,
                           .event = std::move(event),
                           .at_ms = now_ms()}));
-  FanOut(group, group_seq, Uin());
+  FanOut(group, group_seq, view.MembersOf(group).TargetsWithout(Uin()));
 }
 
 // What is drafted and not applied is younger than anything that may go.
@@ -299,8 +294,7 @@ size_t Evaluator::Impl::TrimGroup(Uin group, size_t rows_max) {
   return members + old.size();
 }
 
-void Evaluator::Impl::FanOut(Uin group, uint64_t group_seq, Uin without) {
-  std::vector<Target> targets = view.MembersOf(group).TargetsWithout(without);
+void Evaluator::Impl::FanOut(Uin group, uint64_t group_seq, std::vector<Target> targets) {
   if (targets.empty()) return;
   Intent fanout;
   fanout.kind = IntentKind::kFanout;
@@ -313,22 +307,27 @@ void Evaluator::Impl::PostToGroup(Uin group, const Residence& residence, const I
   const Message& message = post.message;
   std::string key = RememberedKeyOf(group, message.sender, message.client_message);
 
-  // Accepted by a home that did not know yet.
-  const bool accepted = post.kind == IntentKind::kAccepted;
-  if (!accepted && residence.owner != Uin() && !view.MembersOf(group).Contains(message.sender)) {
+  Roster roster(*this, group);
+  const bool is_edit = message.revision != Stamp();
+  const int64_t written_ms = is_edit ? message.edited_at_ms : message.sent_at_ms;
+  if (!roster.MayPost(post, written_ms)) {
+    return RefuseDelivery(*this, group, message, Undelivered::Reason::kNotMember);
+  }
+  const int64_t written_us = roster.TimeOf(post, written_ms);
+  if (view.FindLive(key).has_value()) {
+    ApplyEdit(*this, key, message, post.to_sender, written_us);
     return;
   }
-  if (view.FindLive(key).has_value()) {
-    ApplyEdit(*this, key, message, post.to_sender);
-    return;
+  GroupMessage row{
+      .message = message, .at_ms = now_ms(), .to_sender = post.to_sender, .posted_us = written_us};
+  if (is_edit) {  // It has overtaken its post, and goes to the recipients of that post.
+    row.edited_us = written_us;
+    row.posted_us -= StartOfMs(std::max<int64_t>(0, written_ms - message.sent_at_ms));
   }
   const MastershipEpoch epoch = residence.at.epoch;
-  const uint64_t group_seq = ++view.GroupSeqOf(group);
+  const uint64_t group_seq = row.group_seq = ++view.GroupSeqOf(group);
   Put(GroupMessageKey(shard(), group, group_seq), {epoch, Version(group_seq)},
-      EncodeGroupMessage({.group_seq = group_seq,
-                          .message = message,
-                          .at_ms = now_ms(),
-                          .to_sender = post.to_sender}));
+      EncodeGroupMessage(row));
   Put(key, {epoch, kFirst},
       EncodeRemembered({.message = message.id,
                         .at_ms = now_ms(),
@@ -337,7 +336,8 @@ void Evaluator::Impl::PostToGroup(Uin group, const Residence& residence, const I
                         .first_epoch = epoch}));
   draft->Note(NoteOfMessage(FeedType::kMessageCreated, group, AccountKind::kGroup,
                             {epoch, Version(group_seq)}, message));
-  FanOut(group, group_seq, post.to_sender ? Uin() : message.sender);
+  roster.FanOut(group_seq, row,
+                [&](const MemberHistory& member) { return member.WasSent(MomentOf(row)); });
 }
 
 // A copy that was sent on, parked, or is consumed in a dead region's role may come once more: its

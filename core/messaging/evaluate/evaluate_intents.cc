@@ -1,5 +1,6 @@
 #include "core/messaging/evaluate/evaluator_impl.h"
 
+#include "core/messaging/failover/tail_members.h"
 #include "core/planted.h"
 
 namespace homeport::core {
@@ -48,7 +49,10 @@ void Evaluator::Impl::TakeMessage(Uin to, MastershipEpoch behind, const Intent& 
                                   const Origin& origin) {
   if (intent.kind == IntentKind::kHandle && IsHandlePartition(to)) BearPartitionIfMine(to);
   const Residence residence = view.ResidenceOf(to);
-  const bool bears = intent.kind == IntentKind::kTail && intent.tail.HasAccount();
+  const bool bears =
+      intent.kind == IntentKind::kTail &&
+      (intent.tail.HasAccount() ||
+       (!intent.tail.rows.empty() && std::ranges::all_of(intent.tail.rows, IsPreview)));
   // Who lost its home before that account was known there has taken no name.
   const bool asks_of_lost =
       intent.kind == IntentKind::kHandle && intent.handle.telling == HandleTelling::kAsk;
@@ -75,8 +79,8 @@ void Evaluator::Impl::TakeMessage(Uin to, MastershipEpoch behind, const Intent& 
     return;
   }
   if (intent.kind == IntentKind::kContact) {
-    if (!is_group) LearnContact(to, intent.contact);
-    return;
+    if (is_group) return ReportUndelivered(*this, to, intent, Undelivered::Reason::kNoAccount);
+    return LearnContact(to, intent.contact);
   }
   if (intent.kind == IntentKind::kReceipt) {
     if (!is_group) LearnReceipt(to, intent.receipt);
@@ -144,6 +148,51 @@ void Evaluator::Impl::Unpark(Uin uin) {
   Intent next;
   next.kind = IntentKind::kUnpark;
   draft->AddIntent(std::move(next), {{options.self, shard(), at.epoch, {uin}}});
+}
+
+// ---- Intents that their recipient refuses.
+
+void ReportUndelivered(Evaluator::Impl& shard, Uin to, const Intent& intent,
+                       Undelivered::Reason reason) {
+  const bool is_request = intent.kind == IntentKind::kContact && intent.contact.half.wants;
+  const bool is_message = intent.kind == IntentKind::kDeliver || intent.kind == IntentKind::kPost ||
+                          intent.kind == IntentKind::kAccepted;
+  if ((!is_request && !is_message) || HOMEPORT_PLANTED("drops-silently")) return;
+  const Message& message = intent.message;
+  Intent report;
+  report.kind = IntentKind::kReceipt;
+  report.receipt.undelivered = {reason, to, message.id, message.client_message, message.revision};
+  shard.SendTo(is_request ? intent.contact.from : message.sender, std::move(report));
+}
+
+void RefuseDelivery(Evaluator::Impl& shard, Uin to, const Message& message,
+                    Undelivered::Reason reason) {
+  const std::string key = shard.RememberedKeyOf(to, message.sender, message.client_message);
+  const std::optional<Remembered> copy = shard.FindRemembered(key);
+  if (copy && (copy->recalled || copy->revision >= message.revision)) return;  // It is a duplicate.
+  if (message.revision == Stamp()) {
+    shard.PutNext(
+        key, to,
+        EncodeRemembered({.message = message.id, .at_ms = shard.now_ms(), .recalled = true}));
+  }
+  Intent refused;
+  refused.message = message;
+  ReportUndelivered(shard, to, refused, reason);
+}
+
+void FileUndelivered(Evaluator::Impl& shard, Uin user, const Undelivered& notice) {
+  if (!shard.has_chat_format) return;  // Release 9b9a805 would show the item as a message.
+  InboxItem item{Message{notice.message, user, notice.client_message, shard.now_ms(), ""},
+                 {},
+                 0,
+                 shard.now_ms()};
+  item.message->revision = notice.revision;
+  item.recalled = item.is_edit = true;
+  item.to = notice.to;
+  item.undelivered = notice.reason;
+  const Stamp position{shard.view.ResidenceOf(user).at.epoch,
+                       Version(++shard.view.InboxVersionOf(user))};
+  shard.draft->Put(InboxKey(shard.shard(), user, position), position, EncodeInboxItem(item));
 }
 
 }  // namespace homeport::core

@@ -108,6 +108,7 @@ CommandResult Evaluator::Impl::operator()(const SendMessage& command) {
                                       now_ms(),           {},           epoch};
   intent.message.body = command.body;
   intent.message.content_type = command.content_type;
+  if (command.to_group) intent.message.members_known_us = MembersKnownUs(*this, command.to);
   result.message = intent.message.id;
   result.changed = true;
   Remembered sent{result.message, now_ms(), 0, command.to};
@@ -131,7 +132,9 @@ void Evaluator::Impl::DeliverToUser(Uin user, const Residence& residence, const 
   std::string key = RememberedKeyOf(user, message.sender, message.client_message);
 
   // Accepted by a home that did not know yet.
-  if (!accepted && Blocks(user, message.sender)) return;
+  if (!accepted && Blocks(user, message.sender)) {
+    return RefuseDelivery(*this, user, message, Undelivered::Reason::kBlocked);
+  }
   if (view.FindLive(key).has_value()) {
     ApplyEdit(*this, key, message, /*to_sender=*/false);
     return;

@@ -33,7 +33,7 @@ bool MayGo(IntentKind kind) {
 
 }  // namespace
 
-// What goes with time and stands in no inbox (docs/messaging.md, "What goes with time").
+// What goes with time and stands in no inbox (docs/messaging.md, "Expiry").
 
 std::vector<std::string> Evaluator::Impl::NextOld(
     Table table, std::string* from,
@@ -109,6 +109,8 @@ size_t Evaluator::Impl::DropOldParked(int64_t before_ms) {
     if (BirthIncarnation(target) != options.self) continue;
     const HomeOf at = view.ResidenceOf(target).at;
     if (at.known || at.home != options.self || !view.FindLive(key).has_value()) continue;
+    ReportUndelivered(*this, target, DecodePendingIntent(*view.FindLive(key))->intent,
+                      Undelivered::Reason::kNoAccount);
     Delete(key, {{}, kUnparked});
     ++removed;
   }

@@ -130,6 +130,7 @@ void Evaluator::Impl::SendReceipt(Uin to, const Receipt& receipt) {
 }
 
 void Evaluator::Impl::LearnReceipt(Uin user, const Receipt& receipt) {
+  if (receipt.undelivered) return FileUndelivered(*this, user, *receipt.undelivered);
   if (Blocks(receipt.from, user) || Blocks(user, receipt.from)) return;
   const std::optional<Conversation> known = FindConversation(user, receipt.from);
   Conversation conversation = known.value_or(Conversation());

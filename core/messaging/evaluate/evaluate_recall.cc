@@ -116,26 +116,32 @@ void Evaluator::Impl::RecallFromInbox(Uin user, const Residence& residence,
   if (!marked.has_value()) return;
   const auto& [remembered, stamp] = *marked;
   const Stamp place = remembered.PositionIn(stamp);
-  RecallItem(user, place, remembered.at_ms, message, SentTo(user, message));
+  Message delivered = message;
+  delivered.id = remembered.message;  // A retry after a failover may have given it another id.
+  RecallItem(user, place, remembered.at_ms, delivered, SentTo(user, message));
 }
 
 void Evaluator::Impl::RecallFromGroup(Uin group, const Residence& residence, const Intent& intent) {
-  const Message& message = intent.message;
+  Message message = intent.message;
   const auto marked = MarkRecalled(group, residence, message);
   if (!marked.has_value()) return;
+  message.id = marked->first.message;
   const uint64_t place = marked->first.group_seq;
   const uint64_t group_seq = ++view.GroupSeqOf(group);
   const MastershipEpoch epoch = residence.at.epoch;
+  GroupMessage blank{.group_seq = place,
+                     .message = WithoutBody(message),
+                     .recalled = true,
+                     .at_ms = marked->first.at_ms,
+                     .to_sender = intent.to_sender};
   // A stamp above that of the row with the body. What was trimmed stays so.
   if (place > view.CountersOf(group).floor.version.value()) {
-    GroupMessage blank{.group_seq = place, .message = WithoutBody(message), .at_ms = now_ms()};
-    const auto bytes = view.FindLive(GroupMessageKey(shard(), group, place));
-    const auto was = bytes.has_value() ? DecodeGroupMessage(*bytes) : std::nullopt;
-    if (was.has_value()) KeepEpoch(was->message, &blank.message);
-    blank.recalled = true;
-    blank.to_sender = intent.to_sender;
-    draft->Put(GroupMessageKey(shard(), group, place), {epoch, Version(group_seq)},
-               EncodeGroupMessage(blank));
+    if (const auto was = FindPosted(group, place)) {
+      KeepEpoch(was->message, &blank.message);
+      blank.posted_us = was->posted_us;
+    }
+    Put(GroupMessageKey(shard(), group, place), {epoch, Version(group_seq)},
+        EncodeGroupMessage(blank));
   }
   GroupMessage recall{.group_seq = group_seq, .message = WithoutBody(message), .at_ms = now_ms()};
   recall.is_recall = true;
@@ -144,7 +150,9 @@ void Evaluator::Impl::RecallFromGroup(Uin group, const Residence& residence, con
              EncodeGroupMessage(recall));
   draft->Note(NoteOfMessage(FeedType::kMessageRecalled, group, AccountKind::kGroup,
                             {epoch, Version(group_seq)}, message));
-  FanOut(group, group_seq, intent.to_sender ? Uin() : message.sender);
+  Roster(*this, group).FanOut(group_seq, blank, [&](const MemberHistory& member) {
+    return member.MayHold(MomentOf(blank));
+  });
 }
 
 }  // namespace homeport::core

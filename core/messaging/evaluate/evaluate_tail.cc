@@ -10,6 +10,7 @@
 #include "core/messaging/failover/released_names.h"
 #include "core/messaging/failover/tail_decision.h"
 #include "core/messaging/failover/tail_entry.h"
+#include "core/messaging/failover/tail_members.h"
 #include "core/messaging/model/executed.h"
 #include "core/messaging/model/group_places.h"
 #include "core/planted.h"
@@ -54,6 +55,34 @@ uint64_t NextPlace(DraftedView& view, ShardId shard, Uin group, uint64_t after) 
                       return false;
                     });
   return next;
+}
+
+// A client that got no response may have resent the message, which then has another id.
+bool IsSameMessage(const Remembered& a, const Remembered& b) {
+  return a.message == b.message ||
+         (a.to == b.to && (a.fingerprint == 0 || IsRetryOf(b.fingerprint, a.fingerprint)));
+}
+
+// Reconciles the member row `news.rows[at]`, and sends the user the posts that it has missed.
+void LearnMember(Evaluator::Impl& shard, Uin group, const TailNews& news, size_t at) {
+  const Uin user = UserOfMemberKey(news.rows[at].key);
+  Roster roster(shard, group);
+  const MemberHistory tail = HistoryInTail(news.rows, at);
+  const MemberHistory before = roster.HistoryOf(user);
+  roster.Merge(user, tail, /*has_row=*/true);
+  shard.LearnRow(group, news.rows[at], news);
+  roster.Settle(user);
+  const auto join = std::ranges::find_if(tail.changes, [&](const MemberChange& change) {
+    const MemberChange* known = before.LastUntil(change.at_us);
+    const bool is_new = known == nullptr || known->at_us != change.at_us || known->is_pending;
+    return change.is_member && change.at_us != 0 && is_new;
+  });
+  if (join == tail.changes.end()) return;
+  const int64_t joined_ms = join->at_us / 1000;
+  shard.SendMissed(group,
+                   {user, joined_ms, shard.LastPostedBefore(group, joined_ms - kClocksApartMs),
+                    shard.view.GroupSeqOf(group)},
+                   news);
 }
 
 }  // namespace
@@ -103,15 +132,23 @@ void Evaluator::Impl::CopyRow(TailRow row, const Takeover& death, WallMs written
     if (row.deleted) return Delete(row.key, row.stamp);
     return Put(row.key, row.stamp, row.value);
   }
-  if (IsRetiredBinding(view.store(), row.key, row.value)) return;
-  if (!here)
-    row.stamp.version =
-        std::max(row.stamp.version, kFirst + FindRetiredName(view.store(), row.key).accounts);
-  // A higher stamp shows that the failed region had deleted the name's earlier account.
-  if (!here.has_value() || here->stamp < row.stamp) return Put(row.key, row.stamp, row.value);
-  const Uin bound = DecodeName(here->value).value_or(Uin());
+  if (TableOf(row.key) == Table::kRetiredName) {
+    // The account has had its name until now, and so its tokens up to now are refused.
+    const auto released_ms = static_cast<uint64_t>(now_ms());
+    if (!here) Put(row.key, {{}, Version(released_ms)}, EncodeNumber(released_ms));
+    return;
+  }
+  const auto is_gone = [&](Uin account) {
+    return view.FindLive(RetiredNameKey(row.key, account)) || view.ResidenceOf(account).is_deleted;
+  };
+  const Uin bound = here ? DecodeName(here->value).value_or(Uin()) : Uin();
   const Uin wanted = DecodeName(row.value).value_or(Uin());
-  if (bound == wanted || wanted == Uin()) return;
+  if (bound == wanted || wanted == Uin() || is_gone(wanted)) return;
+  if (!here || is_gone(bound)) {
+    const Version next =
+        here ? here->stamp.version + 1 : kFirst + FindRetiredName(view.store(), row.key).accounts;
+    return Put(row.key, {{}, std::max(row.stamp.version, next)}, row.value);
+  }
   SendNews(wanted, {death.number, written_at, {std::move(row)}, {}});
 }
 
@@ -125,6 +162,11 @@ void Evaluator::Impl::LearnTail(Uin owner, const TailNews& news) {
     return ReplicatedTableOf(row.key, shard()).has_value() && OwnerOfKey(row.key) == owner;
   };
   for (const TailRow& row : news.rows) {
+    if (is_its(row) && IsPreview(row)) {
+      Roster(*this, owner)
+          .Merge(*UserOfHistoryKey(row.key), MemberHistory::Of(Row{{}, false, row.value}, {}),
+                 /*has_row=*/false);
+    }
     if (is_its(row) && TableOf(row.key) == Table::kAccount) {
       CreateFromTail(owner, row, news.takeover);
     }
@@ -133,13 +175,18 @@ void Evaluator::Impl::LearnTail(Uin owner, const TailNews& news) {
   if (!residence.at.known) return;
   if (residence.inherited) RecordHome(owner, residence.at.epoch);
   for (const Message& message : news.messages) SendFromTail(owner, message, news);
-  for (const TailRow& row : news.rows) {
+  for (size_t at = 0; at < news.rows.size(); ++at) {
+    const TailRow& row = news.rows[at];
     if (!is_its(row)) continue;
     // A deletion wins over everything that has happened since the failover.
     const auto account =
         TableOf(row.key) == Table::kAccount ? DecodeAccount(row.value) : std::nullopt;
     if (account && account->is_deleted) return BeginDeletion(*this, owner);
-    LearnRow(owner, row, news);
+    if (TableOf(row.key) == Table::kMember) {
+      LearnMember(*this, owner, news, at);
+    } else {
+      LearnRow(owner, row, news);
+    }
   }
 }
 
@@ -170,17 +217,20 @@ void Evaluator::Impl::SendFromTail(Uin sender, const Message& message, const Tai
   Intent intent;
   intent.kind = IntentKind::kAccepted;
   intent.message = message;
-  // Its client has sent it again, or another tail had it; or this is an edit of it.
-  if (const auto sent = FindRemembered(key)) {
-    intent.to_sender = sent->to_sender;
-    if (ApplyEdit(*this, key, message, sent->to_sender)) SendTo(sent->to, std::move(intent));
-    return;
-  }
   std::optional<Remembered> remembered;
   for (const TailRow& row : news.rows) {
     if (row.key == key) remembered = DecodeRemembered(row.value);
   }
   if (!remembered.has_value()) return;
+  // Its client has sent it again, or another tail had it; or this is an edit of it.
+  if (const auto sent = FindRemembered(key)) {
+    if (!IsSameMessage(*sent, *remembered)) {
+      return ReportUndelivered(*this, remembered->to, intent, Undelivered::Reason::kKeyReused);
+    }
+    intent.to_sender = sent->to_sender;
+    if (ApplyEdit(*this, key, message, sent->to_sender)) SendTo(sent->to, std::move(intent));
+    return;
+  }
   remembered->recalled = false;  // the row that says so comes next
   remembered->revision = message.revision;
   remembered->first_epoch = view.ResidenceOf(sender).at.epoch;
@@ -246,18 +296,11 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
   }
   const TailDecision decision = DecideTailRow(facts);
   if (decision.action == TailAction::kSkip) return;
-  const bool is_applied = decision.action == TailAction::kApply && TakeRow(owner, row).ok();
+  const bool is_applied =
+      decision.action == TailAction::kApply && TakeRow(owner, row, MemberCause::kTail).ok();
   const bool is_taken = is_applied || decision.action == TailAction::kAccept;
   if (!is_taken && decision.lists_conflict) AddConflict(owner, row, news);
   if (is_taken && decision.drops_conflict) DropConflict(owner, row, news);
-  if (is_applied && !row.deleted && TableOf(row.key) == Table::kMember) {
-    const int64_t joined_at_ms = DecodeMember(row.value).value_or(now_ms());
-    const Uin user = UserOfMemberKey(row.key);
-    const auto left_at = view.FindLive(LeftAtKey(shard(), owner, user));
-    const uint64_t after = std::max(LastPostedBefore(owner, joined_at_ms - kClocksApartMs),
-                                    left_at.has_value() ? DecodeNumber(*left_at) : 0);
-    SendMissed(owner, {user, joined_at_ms, after, view.GroupSeqOf(owner)}, news);
-  }
   const Stamp as = LastChangeOf(row.key);
   // As free as it was; but a later row is noted though it changes nothing: one between the two may
   // still come, from another dead region.
@@ -293,6 +336,17 @@ Stamp Evaluator::Impl::LastChangeOf(const std::string& key) const {
   return row->stamp;
 }
 
+bool IsOpenToTail(Evaluator::Impl& shard, const std::string& key) {
+  const Uin owner = OwnerOfKey(key);
+  const uint32_t failover = shard.view.ResidenceOf(owner).at.epoch.takeover;
+  if (failover == 0 || HOMEPORT_PLANTED("tail-undoes-commands")) return false;
+  const Stamp last = shard.LastChangeOf(key);
+  if (last.epoch.takeover < failover) return true;
+  const std::optional<Taken> taken = shard.FindTaken(owner, key);
+  return taken &&
+         (taken->last.as == last || std::ranges::count(taken->others, last, &TakenNote::as) > 0);
+}
+
 bool Evaluator::Impl::StandsAlready(Uin owner, const TailRow& row) const {
   const std::optional<std::string> here = view.FindLive(row.key);
   if (row.deleted || !here.has_value()) return row.deleted && !here.has_value();
@@ -321,7 +375,7 @@ bool Evaluator::Impl::StandsAlready(Uin owner, const TailRow& row) const {
 }
 
 // Whatever stands there. Not ok when it cannot be, and nothing is changed.
-Status Evaluator::Impl::TakeRow(Uin owner, const TailRow& row) {
+Status Evaluator::Impl::TakeRow(Uin owner, const TailRow& row, MemberCause cause) {
   switch (TableOf(row.key)) {
     case Table::kRecord: {
       const auto record = DecodeRecord(row.value);
@@ -332,7 +386,7 @@ Status Evaluator::Impl::TakeRow(Uin owner, const TailRow& row) {
           .status;
     }
     case Table::kMember:
-      return TakeMember(owner, UserOfMemberKey(row.key), !row.deleted);
+      return TakeMember(owner, UserOfMemberKey(row.key), !row.deleted, cause);
     case Table::kAccount:
       return TakeAccount(row);
     case Table::kContact: {
@@ -351,17 +405,16 @@ Status Evaluator::Impl::TakeRow(Uin owner, const TailRow& row) {
   return Status::Refused("the failed region's value of this row cannot be restored");
 }
 
-Status Evaluator::Impl::TakeMember(Uin group, Uin user, bool joins) {
+Status Evaluator::Impl::TakeMember(Uin group, Uin user, bool joins, MemberCause cause) {
   if (joins) {
     bool changed = false;
-    RETURN_IF_ERROR(AddTo(group, user, &changed));
+    RETURN_IF_ERROR(AddTo(group, user, &changed, cause));
     if (changed) PostEvent(group, user, {GroupEventKind::kJoined, {}, {}});
     return {};
   }
   RETURN_IF_ERROR(CheckMayLeave(group, user));
   PostEvent(group, user, {GroupEventKind::kLeft, {}, {}});
-  RemoveFrom(group, user);
-  PutNext(LeftAtKey(shard(), group, user), group, EncodeNumber(view.GroupSeqOf(group)));
+  RemoveFrom(group, user, cause);
   return {};
 }
 
@@ -390,6 +443,8 @@ uint64_t Evaluator::Impl::LastPostedBefore(Uin group, int64_t at_ms) {
 // group's own: who had joined when they were sent gets them now. One step of it.
 void Evaluator::Impl::SendMissed(Uin group, Missed missed, const TailNews& news) {
   missed.through = std::min(missed.through, view.GroupSeqOf(group));
+  const MemberHistory history = Roster(*this, group).HistoryOf(missed.user);
+  const bool is_room = view.ResidenceOf(group).owner == Uin();
   for (uint64_t looked_at = 0; missed.after < missed.through; ++looked_at) {
     const bool is_full = looked_at > 0 && draft->bytes() >= kMissedEntryBytesMax;
     if (is_full || looked_at == kMissedPerStepMax) {
@@ -400,9 +455,11 @@ void Evaluator::Impl::SendMissed(Uin group, Missed missed, const TailNews& news)
     const auto posted = FindPosted(group, missed.after);
     if (!posted.has_value()) continue;
     const Message& message = posted->message;
-    const bool is_news = posted->event.kind == GroupEventKind::kNone &&
-                         (message.sender != missed.user || posted->to_sender);
-    if (!is_news || message.sent_at_ms < missed.joined_at_ms) continue;
+    const bool is_news = posted->event.kind == GroupEventKind::kNone && !posted->is_recall &&
+                         !posted->is_edit &&
+                         (message.sender != missed.user || (posted->to_sender && is_room));
+    if (!is_news || history.WasSent(MomentOf(*posted)) || !history.Receives(MomentOf(*posted)))
+      continue;
     Intent fanout;
     fanout.kind = IntentKind::kFanout;
     fanout.group = group;
@@ -472,7 +529,7 @@ void Evaluator::Impl::LearnRecall(Uin sender, const TailRow& row) {
   const auto theirs = DecodeRemembered(row.value);
   const std::optional<Remembered> sent = FindRemembered(row.key);
   if (!theirs.has_value() || !theirs->recalled || !sent.has_value() || sent->recalled) return;
-  if (sent->message != theirs->message) return;
+  if (!IsSameMessage(*sent, *theirs)) return;
   TakeBack(sender, ClientMessageOfRememberedKey(row.key), *sent, row.stamp.epoch);
 }
 
@@ -604,7 +661,8 @@ CommandResult Evaluator::Impl::operator()(const ResolveConflict& command) {
   }
   if (command.keep_old) {
     Status taken =
-        TakeRow(command.user, {command.row, conflict->stamp, conflict->deleted, conflict->value});
+        TakeRow(command.user, {command.row, conflict->stamp, conflict->deleted, conflict->value},
+                MemberCause::kCommand);
     if (!taken.ok()) return Refused(std::move(taken));
   }
   Delete(key, {view.ResidenceOf(command.user).at.epoch, row->stamp.version + 1});

@@ -19,7 +19,7 @@
 
 #include "core/config/options.h"
 #include "core/messaging/entries/entry.h"
-#include "core/messaging/evaluate/clock_history.h"
+#include "core/messaging/query/clock_history.h"
 #include "core/messaging/values/commands.h"
 #include "core/status.h"
 #include "core/store/store.h"
@@ -71,7 +71,7 @@ class Evaluator {
   void Keep(Incarnation role, const PendingIntent& intent);
   void DropKept(const std::string& key);
   // Removes what the inboxes of the next few users after `after` need not keep any more; and, some
-  // in each call, what is too old of the rest (docs/messaging.md, "What goes with time"). REQUIRES:
+  // in each call, what is too old of the rest (docs/messaging.md, "Expiry"). REQUIRES:
   // an entry is open.
   struct Sweep {
     Uin through;        // all users up to here are done; Uin(): those of the whole shard

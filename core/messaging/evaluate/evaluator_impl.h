@@ -20,6 +20,7 @@
 #include "core/messaging/evaluate/chat_rules.h"
 #include "core/messaging/evaluate/drafted_view.h"
 #include "core/messaging/evaluate/evaluator.h"
+#include "core/messaging/evaluate/roster.h"
 #include "core/messaging/failover/conflicts.h"
 #include "core/messaging/failover/missed.h"
 #include "core/messaging/failover/surviving_sends.h"
@@ -275,8 +276,8 @@ struct Evaluator::Impl {
   std::optional<Taken> FindTaken(Uin owner, const std::string& row) const;
   void NoteTaken(Uin owner, const std::string& row, const TakenNote& note);
   bool StandsAlready(Uin owner, const TailRow& row) const;
-  Status TakeRow(Uin owner, const TailRow& row);
-  Status TakeMember(Uin group, Uin user, bool joins);
+  Status TakeRow(Uin owner, const TailRow& row, MemberCause cause);
+  Status TakeMember(Uin group, Uin user, bool joins, MemberCause cause);
   std::optional<GroupMessage> FindPosted(Uin group, uint64_t group_seq) const;
   uint64_t LastPostedBefore(Uin group, int64_t at_ms);
   void SendMissed(Uin group, Missed missed, const TailNews& news);
@@ -339,15 +340,14 @@ struct Evaluator::Impl {
 
   Status CheckMember(Uin user);
   Status CheckOwner(Uin group, Uin by);
-  Status AddTo(Uin group, Uin user, bool* changed);
+  Status AddTo(Uin group, Uin user, bool* changed, MemberCause cause = MemberCause::kCommand);
   Status CheckMayLeave(Uin group, Uin user);
-  void RemoveFrom(Uin group, Uin user);
+  void RemoveFrom(Uin group, Uin user, MemberCause cause);
   AccountInfo FindGroup(Uin group) const;
   // With what people see of it changed.
   void PutChanged(AccountInfo account);
   void PostEvent(Uin group, Uin by, GroupEvent event);
-  // To all members but `without`.
-  void FanOut(Uin group, uint64_t group_seq, Uin without);
+  void FanOut(Uin group, uint64_t group_seq, std::vector<Target> targets);
 
   // ---- recall
 

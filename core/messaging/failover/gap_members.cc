@@ -5,6 +5,7 @@
 #include "core/messaging/entries/draft.h"
 #include "core/messaging/entries/entry_bytes.h"
 #include "core/messaging/failover/tail_entry.h"
+#include "core/messaging/failover/tail_members.h"
 #include "core/messaging/model/keys.h"
 
 namespace homeport::core {
@@ -53,13 +54,19 @@ std::optional<std::string> GapMembers::Pick(std::string_view payload) {
   if (!entry.ok() || IsMark(stream_, payload)) return std::nullopt;
   if (!gap_end_.has_value()) gap_end_ = entry->written_at;
   Draft picked(entry->written_at);
+  PreviewMembers(*entry, stream_.shard(), &picked);
   for (const auto& [group, news] : entry->news) {
     const std::string owner = OwnerKeyIn(news.rows, stream_.shard(), *gap_end_);
-    for (const TailRow& row : news.rows) {
+    for (size_t at = 0; at < news.rows.size(); ++at) {
+      const TailRow& row = news.rows[at];
       const Table table = TableOf(row.key);
       const bool tells_owner = !owner.empty() && (table == Table::kAccount || row.key == owner);
       const bool is_of_gap = table == Table::kMember && JoinedOrLeftAt(row) <= *gap_end_;
       if (!tells_owner && !is_of_gap) continue;
+      if (table == Table::kMember) {
+        picked.Put(MemberHistoryKey(stream_.shard(), group, UserOfMemberKey(row.key)), row.stamp,
+                   HistoryInTail(news.rows, at).Encode());
+      }
       if (row.deleted) {
         picked.DeleteAgain(row.key, row.stamp, row.value);
       } else {

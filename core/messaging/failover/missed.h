@@ -25,7 +25,7 @@ TailRow RowOf(ShardId shard, Uin group, const Missed& missed);
 std::optional<Missed> MissedOf(const TailRow& row);
 
 // Of the row with the group's place, a number, when this member's leaving was taken from a tail: up
-// to there he has missed nothing.
+// to there he has missed nothing. Only versions before 0.4 use it.
 std::string LeftAtKey(ShardId shard, Uin group, Uin user);
 
 }  // namespace homeport::core

@@ -10,6 +10,7 @@
 #include "core/messaging/failover/released_names.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/user_rows.h"
+#include "core/messaging/query/member_history.h"
 #include "core/messaging/query/queries.h"
 
 namespace homeport::core {
@@ -43,7 +44,7 @@ class Restater {
                               Table::kExecuted, Table::kTaken, Table::kOwnedHandles}) {
       SayTable(table);
     }
-    for (const Table table : {Table::kName, Table::kJournal}) {
+    for (const Table table : {Table::kRetiredName, Table::kName, Table::kJournal}) {
       ForRows(shard_, table, [&](std::string_view key, const Row& row) {
         if (!row.deleted) Say(key, row);
       });
@@ -98,6 +99,10 @@ class Restater {
   // ---- rows
 
   void Say(std::string_view key, const Row& row) {
+    if (TableOf(key) == Table::kMember) {
+      const std::string history = MemberHistoryKey(shard_, OwnerOfKey(key), UserOfMemberKey(key));
+      if (const std::optional<Row> stored = ReadRow(store_, history)) Say(history, *stored);
+    }
     if (row.deleted) return draft_->DeleteAgain(key, row.stamp, row.value);
     draft_->Put(key, row.stamp, row.value);
   }

@@ -12,6 +12,7 @@
 #include "core/messaging/failover/released_names.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/row_codec.h"
+#include "core/messaging/query/member_history.h"
 
 namespace homeport::core {
 namespace {
@@ -30,7 +31,7 @@ bool SaysWhatWasAsked(const TailRow& row, ShardId shard) {
       return owned.has_value() && owned->ClaimedAt(row.stamp) != nullptr;
     }
     case Table::kTaken:
-      return row.key == ReleasedNamesKey(shard, OwnerOfKey(row.key));
+      return row.key == ReleasedNamesKey(shard, OwnerOfKey(row.key)) || UserOfHistoryKey(row.key);
     case Table::kMember:
     case Table::kContact:
     case Table::kConversation:
@@ -44,7 +45,7 @@ bool SaysWhatWasAsked(const TailRow& row, ShardId shard) {
 }
 
 bool BelongsToNobody(Table table) {
-  return table == Table::kName || table == Table::kJournal;
+  return table == Table::kName || table == Table::kRetiredName || table == Table::kJournal;
 }
 
 class EntryReader {
@@ -128,6 +129,7 @@ class EntryReader {
       case IntentKind::kContact:
       case IntentKind::kReceipt:
       case IntentKind::kTail:  // of an heir that died while it read another's tail
+        if (intent.receipt.undelivered) return {};  // The successor decides that again.
         // A next step comes about anew, and its places may be those of other messages by now.
         if (intent.tail.rows.size() == 1 && MissedOf(intent.tail.rows[0]).has_value()) return {};
         for (const auto target : in.getTargets()) SendOn(ReadTarget(target), intent);

@@ -1,4 +1,4 @@
-#include "core/messaging/evaluate/clock_history.h"
+#include "core/messaging/query/clock_history.h"
 
 #include <gtest/gtest.h>
 

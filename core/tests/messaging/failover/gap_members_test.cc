@@ -28,7 +28,9 @@ TEST(GapMembersTest, WhoCameOrWentBehindTheGapWaitsForHisTurn) {
   const auto picked = ReadTailEntry(kStream, 1, members.Pick(restated.Encode()).value());
   ASSERT_TRUE(picked.ok());
   std::vector<Uin> users;
-  for (const TailRow& row : picked->news.at(kGroup).rows) users.push_back(UserOfMemberKey(row.key));
+  for (const TailRow& row : picked->news.at(kGroup).rows) {
+    if (TableOf(row.key) == Table::kMember) users.push_back(UserOfMemberKey(row.key));
+  }
   EXPECT_EQ(users, (std::vector{Uin(1), Uin(3)}));
 }
 

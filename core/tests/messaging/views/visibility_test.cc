@@ -1,0 +1,81 @@
+// The cases of "Who sees what" that the reference model's worlds do not reach.
+#include "core/messaging/query/member_history.h"
+#include "core/tests/messaging/views/chat_world.h"
+
+namespace homeport::core {
+namespace {
+
+class VisibilityTest : public ChatWorld {
+ protected:
+  using Texts = std::vector<std::string>;
+
+  VisibilityTest() { Do(team, JoinGroup{team, alice}); }
+  Texts TextsOf(Uin user) {
+    Texts texts = world.Bodies(0, user);
+    std::erase(texts, "");
+    return texts;
+  }
+  // Runs the command with its region's clock off by so much, and replicates nothing.
+  void DoSkewed(Uin at, const Command& command, std::chrono::milliseconds skew) {
+    world.Pass(skew);
+    EXPECT_EQ(Outcome(at, command), Code::kOk);
+    world.Pass(std::chrono::milliseconds(1) - skew);
+  }
+  std::vector<Undelivered> UndeliveredOf(Uin user) {
+    return ReadSync(world.store(0), {kShards, {}}, user, {}, "", {})->undelivered;
+  }
+
+  const Uin team = NewGroup(carol);
+};
+
+TEST_F(VisibilityTest, ASlowClockCannotMoveAPostBeforeAKnownChange) {
+  Do(team, JoinGroup{team, bob});
+  DoSkewed(alice, Post(alice, 1, team, "with bob"), -std::chrono::minutes(5));
+  world.Settle();
+  Do(team, LeaveGroup{team, bob});
+  DoSkewed(alice, Post(alice, 2, team, "without bob"), -std::chrono::milliseconds(1));
+  world.Settle();
+  EXPECT_EQ(TextsOf(bob), Texts{"with bob"});
+}
+
+TEST_F(VisibilityTest, AFarewellSurvivesASlightlyFastClock) {
+  DoSkewed(alice, Post(alice, 1, team, "goodbye"), std::chrono::milliseconds(300));
+  Do(team, LeaveGroup{team, alice});
+  EXPECT_EQ(TextsOf(carol), Texts{"goodbye"});
+}
+
+TEST_F(VisibilityTest, ARemovedMemberLearnsWhyItsPostIsMissing) {
+  DoSkewed(team, RemoveMember{team, carol, alice}, {});
+  Do(alice, Post(alice, 1, team, "too late"));
+  EXPECT_EQ(TextsOf(carol), Texts());
+  ASSERT_EQ(UndeliveredOf(alice).size(), 1U);
+  EXPECT_EQ(UndeliveredOf(alice)[0].reason, Undelivered::Reason::kNotMember);
+  EXPECT_EQ(UndeliveredOf(alice)[0].client_message, ClientMessageId(1));
+}
+
+TEST_F(VisibilityTest, ASenderLearnsThatItsRecipientWasDeleted) {
+  DoSkewed(bob, DeleteUser{bob}, {});
+  Do(alice, Send(alice, 1, bob, "hello"));
+  EXPECT_EQ(UndeliveredOf(alice).at(0).reason, Undelivered::Reason::kNoAccount);
+}
+
+TEST_F(VisibilityTest, ARecalledMessageStaysListedAfterItsRecipientMoved) {
+  Do(alice, Send(alice, 1, bob, "hello"));
+  Do(bob, MoveHome{bob, world.IncarnationOf(2)});
+  Do(alice, RecallMessage{alice, ClientMessageId(1)});
+  EXPECT_EQ(History(alice, bob), Texts{""});
+}
+
+TEST(MemberHistoryTest, FollowsAMemberRowOfAnOlderVersion) {
+  const Row joined{{{}, Version(1)}, false, EncodeMember(10)};
+  const Row left{{{}, Version(2)}, true, EncodeNumber(20)};
+  const Row stored{{}, false, MemberHistory::Of({}, joined).Encode()};
+  const MemberHistory history = MemberHistory::Of(stored, left);
+  EXPECT_FALSE(history.IsMemberAt(EndOfMs(9)));
+  EXPECT_TRUE(history.IsMemberAt(EndOfMs(19)));
+  EXPECT_FALSE(history.MayRead({EndOfMs(21), 5}));
+  EXPECT_TRUE(MemberHistory::Of({}, left).MayRead({EndOfMs(19), 5}));
+}
+
+}  // namespace
+}  // namespace homeport::core
