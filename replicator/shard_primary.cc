@@ -428,6 +428,7 @@ bool ShardPrimary::ReconcileTails(uint64_t bytes_max, Outbox* out) {
            read_bytes < kTailBytesPerEntry) {
       const TailReader::Next next = tail.Take();
       read_bytes += next.read_bytes;
+      if (next.is_preview && next.payload.empty()) continue;
       const core::Status read = evaluator_->Reconcile(stream, next.through, next.payload);
       if (!read.ok()) {
         out->Warn("tail_unreadable",
@@ -435,7 +436,7 @@ bool ShardPrimary::ReconcileTails(uint64_t bytes_max, Outbox* out) {
         tail.End();
         break;
       }
-      ++out->stats().tail_entries;
+      if (!next.is_preview) ++out->stats().tail_entries;
       has_tail = true;
     }
   }

@@ -7,6 +7,8 @@
 #include "core/check.h"
 #include "core/format.h"
 #include "core/messaging/entries/entry_bytes.h"
+#include "core/messaging/failover/tail_members.h"
+#include "core/planted.h"
 
 namespace homeport::replicator {
 namespace {
@@ -17,6 +19,10 @@ constexpr core::Duration kMarkAwaitedFor = std::chrono::minutes(10);
 constexpr core::Duration kAwayAfter = std::chrono::seconds(30);
 // Some rounds of reports. A region that is away must not keep the tail from being read.
 constexpr core::Duration kSpreadsWithin = std::chrono::minutes(1);
+// Replicas may not know that the last entries are committed until the failed region has recovered
+// the stream, which ends with an Open. The first pass waits this long for more entries.
+constexpr core::Duration kRecoveryAwaitedFor = std::chrono::seconds(10);
+constexpr core::Duration kAwaitedAfterOpen = std::chrono::milliseconds(300);
 
 }  // namespace
 
@@ -30,7 +36,7 @@ TailReader::TailReader(StreamId stream, std::vector<uint8_t> replicas, uint64_t 
 
 void TailReader::ReadFrom(Instant now, Seq from, Outbox* out) {
   CHECK(idle(), "a tail is read from its beginning once", stream_);
-  next_ = from;
+  next_ = resume_from_ = from;
   reader_.Start(now, from, out);
 }
 
@@ -38,16 +44,32 @@ void TailReader::GoOn(Instant now, Outbox* out) {
   if (!reader_.waiting().empty()) return;
   // One that paused while it was held has no timer to wake it.
   if (!reader_.NextDeadline().has_value()) reader_.Tick(now, out);
+  if (phase_ == Phase::kPreview) EndPreviewIfDue(now, out);
+  if (phase_ == Phase::kPreview || phase_ == Phase::kSettling || phase_ == Phase::kSpreading)
+    return;
   const std::optional<Seq> gap = reader_.gap();
   if (!gap.has_value()) return;
   // The dead region went on for so long that it gave up whoever lacked these. It says again, at
   // the end of the stream, what they held (core/messaging/restate.h).
   out->Warn("tail_trimmed", fmt::format("stream={} first={}", stream_, *gap));
   phase_ = Phase::kAhead;
-  behind_gap_ = *gap;
+  resume_from_ = *gap;
   members_ = core::GapMembers(stream_);
   quiet_since_ = now;
   reader_.Start(now, *gap, out);
+}
+
+void TailReader::EndPreviewIfDue(Instant now, Outbox* out) {
+  if (!reader_.gap().has_value()) {
+    if (!answered_at_ || reader_.committed() > std::max(previewed_, next_ - 1)) return;
+    const Instant until = now + (ends_with_open_ ? kAwaitedAfterOpen : kRecoveryAwaitedFor);
+    preview_until_ = std::min(preview_until_.value_or(until), until);
+    // The replicas must still respond then, or they may be away with more entries.
+    if (!ends_with_open_ && *answered_at_ < *preview_until_) return;
+    if (now < *preview_until_) return;
+  }
+  phase_ = has_members_ ? Phase::kSettling : Phase::kInOrder;
+  if (!has_members_ && previewed_ != Seq(0)) ReadInOrder(now, out);
 }
 
 void TailReader::Answer(Instant now, uint8_t replica, quorum_queue::ReadAnswer answer,
@@ -56,6 +78,7 @@ void TailReader::Answer(Instant now, uint8_t replica, quorum_queue::ReadAnswer a
   reader_.Answer(now, replica, std::move(answer), out);
   const bool were_away = now - answered_at_.value_or(now) > kAwayAfter;
   answered_at_ = now;
+  if (were_away) preview_until_.reset();
   if (were_away || !reader_.waiting().empty()) quiet_since_ = now;
   if (phase_ != Phase::kAhead || now - quiet_since_ < kMarkAwaitedFor) return;
   out->Warn("tail_not_restated", fmt::format("stream={}", stream_));
@@ -71,13 +94,18 @@ void TailReader::Settled(Instant now, Seq own) {
 
 void TailReader::Spread(Instant now, Seq own, Outbox* out) {
   if (phase_ != Phase::kSpreading || (own < settled_by_ && now < spreads_until_)) return;
+  ReadInOrder(now, out);
+}
+
+void TailReader::ReadInOrder(Instant now, Outbox* out) {
   phase_ = Phase::kInOrder;
-  next_ = behind_gap_;
+  next_ = resume_from_;
   reader_.Start(now, next_, out);
 }
 
 bool TailReader::empty() const {
-  const bool gives = phase_ == Phase::kAhead || (phase_ == Phase::kInOrder && !held_);
+  const bool gives =
+      phase_ == Phase::kPreview || phase_ == Phase::kAhead || (phase_ == Phase::kInOrder && !held_);
   return !gives || reader_.waiting().empty();
 }
 
@@ -89,6 +117,13 @@ TailReader::Next TailReader::Take() {
   if (phase_ == Phase::kInOrder) {
     next.payload = payload;
     next_ = reader_.waiting().seq() + 1;
+  } else if (phase_ == Phase::kPreview) {
+    if (!HOMEPORT_PLANTED("members-not-first"))
+      next.payload = core::PreviewMembers(stream_, payload);
+    next.is_preview = true;
+    has_members_ |= !next.payload.empty();
+    ends_with_open_ = payload.empty();
+    previewed_ = reader_.waiting().seq();
   } else if (std::optional<std::string> picked = members_.Pick(payload)) {
     next.payload = std::move(*picked);
   } else {

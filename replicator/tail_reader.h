@@ -1,7 +1,8 @@
 // TailReader: reads what a dead region's stream holds beyond the cut of its takeover, entry by
 // entry, for the heir's shard.
 //
-//   Idle --(ReadFrom)--> InOrder --(an entry of a version that cannot be read)--> Ended
+//   Idle --(ReadFrom)--> Preview --(the end, for a while)--> Settling
+//   InOrder --(an entry of a version that cannot be read)--> Ended
 //   InOrder --(a gap)--> Ahead --(the mark, or none for long)--> Settling --(Settled)--> Spreading
 //   Spreading --(the other regions have that, or not for long)--> InOrder
 //
@@ -13,6 +14,7 @@
 // Pure; part of ShardPrimary; not thread safe. docs/return.md.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -57,6 +59,7 @@ class TailReader {
     Seq through;  // the stream is reconciled up to here with it
     std::string payload;
     uint64_t read_bytes = 0;
+    bool is_preview = false;
   };
   bool empty() const;
   Next Take();  // REQUIRES: !empty()
@@ -67,24 +70,32 @@ class TailReader {
 
   bool idle() const { return reader_.idle() && phase_ != Phase::kEnded; }
   bool is_settling() const { return phase_ == Phase::kSettling; }
-  // It has a gap whose members are not taken yet, or may have: its region's other tails wait.
+  // Its joins and leaves have not reached the groups yet, so its region's other tails wait.
   bool holds_others() const;
   std::optional<Instant> NextDeadline() const;
   // The last entry that its replicas say is committed; 0: none has answered.
-  Seq committed() const { return reader_.committed(); }
+  Seq committed() const { return std::max(previewed_, reader_.committed()); }
 
  private:
-  enum class Phase : uint8_t { kInOrder, kAhead, kSettling, kSpreading, kEnded };
+  enum class Phase : uint8_t { kPreview, kInOrder, kAhead, kSettling, kSpreading, kEnded };
+
+  void EndPreviewIfDue(Instant now, Outbox* out);
+  void ReadInOrder(Instant now, Outbox* out);
 
   const StreamId stream_;
   BackgroundReader reader_;
-  Phase phase_ = Phase::kInOrder;
+  Phase phase_ = Phase::kPreview;
   bool held_ = false;
   Seq next_;     // to be taken in order
   Seq trimmed_;  // the highest that a replica has told
   std::optional<Instant> answered_at_;
-  // Since the last gap.
-  Seq behind_gap_;
+  // The first pass, which takes only joins and leaves.
+  Seq previewed_;
+  bool has_members_ = false;
+  bool ends_with_open_ = false;
+  std::optional<Instant> preview_until_;
+  Seq resume_from_;  // Where the pass in order begins.
+                     // Since the last gap.
   core::GapMembers members_{stream_};
   Instant quiet_since_{};  // replicas answer, and have nothing new
   Seq settled_by_;
