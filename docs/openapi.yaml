@@ -935,7 +935,18 @@ components:
         contacts: {type: array, items: {$ref: "#/components/schemas/Contact"}, description: "The contacts that changed"}
         conversations: {type: array, items: {$ref: "#/components/schemas/Conversation"}, description: "The conversations whose positions changed"}
         messages: {type: array, items: {$ref: "#/components/schemas/Message"}}
+        undelivered: {type: array, items: {$ref: "#/components/schemas/Undelivered"}, description: "What the user sent and its recipient did not get. Absent if there is none."}
         memberships: {type: array, items: {$ref: "#/components/schemas/Membership"}, description: "The open rooms that the user joined or left, and the user's groups that were deleted"}
+    Undelivered:
+      type: object
+      description: A message, an edit (with `revision`) or a contact request (without `id`) that was acknowledged and then refused by the home of `to`.
+      required: [to, reason]
+      properties:
+        to: {$ref: "#/components/schemas/Id"}
+        reason: {type: string, description: "`not_member`, `blocked`, `no_account`, `key_reused` or `contacts_full`. Later versions may add others."}
+        id: {$ref: "#/components/schemas/Id"}
+        client_message_id: {$ref: "#/components/schemas/Id"}
+        revision: {type: string}
     Membership:
       type: object
       required: [group, member]

@@ -91,6 +91,7 @@ Result<router::SyncResult> ReadAll(router::Client& client, core::Uin user,
               std::back_inserter(all.conversations));
     std::move(page.messages.begin(), page.messages.end(), std::back_inserter(all.messages));
     std::ranges::move(page.memberships, std::back_inserter(all.memberships));
+    std::ranges::move(page.undelivered, std::back_inserter(all.undelivered));
   }
   return all;
 }

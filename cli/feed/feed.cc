@@ -30,8 +30,9 @@ Status TailFeed(const Globals& globals, const FeedOptions& options) {
 // A user whose home does not respond cannot have a device connected to it.
 Result<std::set<core::Uin>> OfflineRecipients(router::Client& client,
                                               const router::FeedEvent& event) {
-  Result<std::vector<core::Uin>> recipients = std::vector{event.subject};
-  if (event.kind == core::AccountKind::kGroup) {
+  Result<std::vector<core::Uin>> recipients = event.recipients.value_or(std::vector{event.subject});
+  // A region that has not been upgraded yet lists no recipients.
+  if (event.kind == core::AccountKind::kGroup && !event.recipients) {
     do {
       recipients = client.Members(event.subject);
     } while (core::IsNotNow(recipients.status().code()) && PauseFeed(std::chrono::seconds(1)));
@@ -54,6 +55,7 @@ Status ServeTarget(const Connection& cluster, const WebhookTarget& target,
                    const std::string& state) {
   WebhookSender sender(target);
   FollowOptions options{"now", fmt::format("{}/{}.cursor", state, target.name)};
+  options.lists_recipients = target.Wants(kOfflineEvent);
   options.on_started = [&] { Say(fmt::format("{}: delivering", target.name)); };
   return FollowFeed(*cluster.client, options, [&](const router::FeedEvent& event) -> Status {
     Json json = router::FeedEventJson(cluster.config, event);

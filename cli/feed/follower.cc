@@ -37,6 +37,7 @@ bool PauseFeed(core::Duration time) {
 Status FollowFeed(router::Client& client, FollowOptions options,
                   const std::function<Status(const router::FeedEvent&)>& handle) {
   router::FeedRequest request{options.cursor};
+  request.lists_recipients = options.lists_recipients;
   if (!options.cursor_file.empty() && core::Exists(options.cursor_file)) {
     ASSIGN_OR_RETURN(const std::string text,
                      core::ReadTextFile(options.cursor_file, kCursorBytesMax));

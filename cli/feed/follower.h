@@ -18,6 +18,7 @@ struct FollowOptions {
   std::string cursor_file = {};
   bool ends_when_caught_up = false;
   std::function<void()> on_started = {};  // Called once the first page has been handled.
+  bool lists_recipients = false;
 };
 
 // Calls `handle` for each event, and saves the cursor after each page. Returns ok after a signal,

@@ -31,6 +31,15 @@ void PrintAsLines(const std::vector<SyncedMessage>& messages) {
 void PrintPage(const Globals& globals, const router::SyncResult& page) {
   if (globals.format == Format::kTable) {
     PrintAsLines(core::InReadingOrder(page.messages));
+    for (const core::Undelivered& notice : page.undelivered) {
+      const std::string what =
+          notice.message == core::MessageId()
+              ? "a contact request"
+              : fmt::format("{}message {}", notice.revision != core::Stamp() ? "an edit of " : "",
+                            notice.message.value());
+      Say(fmt::format("{} was not delivered to {}: {}", what, notice.to.value(),
+                      core::ReasonName(notice.reason)));
+    }
     for (const router::LostName& lost : page.lost_names) {
       Say(
           fmt::format("the handle {} belongs to user {}, who had it first; claim another one, and "
@@ -53,6 +62,7 @@ void PrintPage(const Globals& globals, const router::SyncResult& page) {
     json["conversations"].push_back(router::ConversationJson(conversation));
   }
   router::PutMemberships(&json, page);
+  router::PutUndelivered(&json, page);
   PrintJson(json);
 }
 
@@ -76,7 +86,8 @@ int Sync(const Globals& globals, const Options& options) {
       continue;
     }
     const bool news = !page->messages.empty() || !page->contacts.empty() ||
-                      !page->conversations.empty() || !page->memberships.empty() || page->account;
+                      !page->conversations.empty() || !page->memberships.empty() ||
+                      !page->undelivered.empty() || page->account;
     snapshot = page->snapshot;
     if (first || news) PrintPage(globals, *page);
     first = false;

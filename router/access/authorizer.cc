@@ -11,6 +11,7 @@
 #include "core/messaging/model/rows.h"
 #include "core/messaging/query/queries.h"
 #include "core/messaging/query/records.h"
+#include "core/messaging/query/visibility.h"
 #include "core/messaging/values/revocation.h"
 #include "router/wire/request_traits.h"
 #include "router/wire/sealed_identity.h"
@@ -205,7 +206,9 @@ Status Authorizer::CheckToken(core::Instant now, const core::Claims& claims, con
   const core::DeviceNumber none;
   lease.device = claims.device != none ? claims.device : rule.device;
   RETURN_IF_ERROR(Recheck(lease));
-  if (rule.device != none && rule.device != lease.device) {
+  const auto* removal = std::get_if<core::RemoveDevice>(std::get_if<core::ChangeCommand>(&request));
+  const core::DeviceNumber device = removal != nullptr ? removal->device : rule.device;
+  if (claims.device != none && device != none && device != claims.device) {
     return Status::Refused("the token is for another device");
   }
   if (claims.device != none && RevokedBy(request) &&
@@ -262,12 +265,18 @@ Status Authorizer::CheckUser(Uin user, const AccessRule& rule, bool has_all_rows
   if (rule.users == Users::kAnybody || (user != Uin() && user == rule.account)) return {};
   const auto account = core::FindAccount(store_, config_.shards, rule.account);
   const bool is_group = account && account->kind == AccountKind::kGroup;
-  if (rule.users == Users::kIfVisible && !(is_group && account->closed)) return {};
+  const core::Visibility visibility(&store_, config_.shards);
+  if (rule.users == Users::kIfVisible && (!account || visibility.MayLookUp(user, *account)))
+    return {};
   if (rule.users == Users::kSelfOrOwner && is_group && user != Uin() && account->owner == user) {
     return {};
   }
   const bool needs_membership = rule.users == Users::kIfVisible || rule.users == Users::kIfMember;
-  if (needs_membership && user != Uin() && IsMember(rule.account, user)) return {};
+  if (needs_membership && !visibility.HasAllOf(rule.account)) {
+    return Status::Unavailable(
+        "this region does not know all of the group's members yet; try again");
+  }
+  if (needs_membership && visibility.IsMember(rule.account, user)) return {};
 
   const auto not_known = [] {
     return Status::Unavailable("this region does not know the token's user yet; try again");
@@ -279,11 +288,6 @@ Status Authorizer::CheckUser(Uin user, const AccessRule& rule, bool has_all_rows
     RETURN_IF_ERROR(directory_.ServedHere(rule.account));
   }
   return Status::Refused("the token belongs to another user");
-}
-
-bool Authorizer::IsMember(Uin group, Uin user) const {
-  const std::string key = core::MemberKey(core::ShardOf(group, config_.shards), group, user);
-  return core::ReadLive(store_, key).has_value();
 }
 
 std::optional<int64_t> Authorizer::RevokedThrough(Uin user, core::DeviceNumber device) const {

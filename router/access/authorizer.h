@@ -68,7 +68,7 @@ class Authorizer {
   core::Status CheckWithoutToken(const Credentials& credentials, const AccessRule& rule,
                                  core::Issuer issuer, Verdict* verdict) const;
   bool HasSecret(const Credentials& credentials) const;
-  bool IsMember(core::Uin group, core::Uin user) const;
+
   std::optional<int64_t> RevokedThrough(core::Uin user, core::DeviceNumber device) const;
 
   const core::ClusterConfig& config_;

@@ -110,6 +110,7 @@ Json Show(const ClusterConfig& config, const SyncResult& page) {
     json["messages"].push_back(MessageJson(message));
   }
   PutMemberships(&json, page);
+  PutUndelivered(&json, page);
   return json;
 }
 Json Show(const ClusterConfig&, const core::RecordsPage& page) {

@@ -65,6 +65,19 @@ inline core::Json IdOrNull(core::MessageId id) {
   return std::to_string(id.value());
 }
 
+inline void PutUndelivered(core::Json* json, const SyncResult& page) {
+  for (const core::Undelivered& notice : page.undelivered) {
+    core::Json one = {{"to", std::to_string(notice.to.value())},
+                      {"reason", core::ReasonName(notice.reason)}};
+    if (notice.message != core::MessageId()) {
+      one["id"] = std::to_string(notice.message.value());
+      one["client_message_id"] = std::to_string(notice.client_message.value());
+    }
+    if (notice.revision != core::Stamp()) one["revision"] = core::FormatPlace(notice.revision);
+    (*json)["undelivered"].push_back(std::move(one));
+  }
+}
+
 inline core::Json ConversationJson(const ConversationView& view) {
   const core::Conversation& conversation = view.conversation;
   core::Json json = {{"with", std::to_string(view.with.value())}};

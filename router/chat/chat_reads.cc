@@ -39,7 +39,7 @@ Result<ConversationsPage> ChatReads::Read(const ConversationsRequest& request,
     const auto other =
         core::FindAccount(store_, config_.shards, one.with).value_or(core::AccountInfo());
     page.conversations.push_back({{{one.with, one.conversation}, other.name},
-                                  other.title,
+                                  visibility_.MaySeeTitle(request.user, other) ? other.title : "",
                                   one.unread,
                                   names.Named(std::move(one.last_message))});
   }
@@ -70,8 +70,10 @@ Result<GroupsPage> ChatReads::Read(const GroupsRequest& request) const {
     page.next = groups.back().uin;
   }
   size_t countable = kMembersCountedMax;
-  for (core::AccountInfo& group : groups)
+  for (core::AccountInfo& group : groups) {
+    if (!visibility_.MaySeeTitle(request.user, group)) group.title.clear();
     page.groups.push_back(reads_.ViewOf(std::move(group), &countable));
+  }
   return page;
 }
 
@@ -92,7 +94,8 @@ Result<FeedPage> ChatReads::Read(const FeedRequest& request) const {
   }
   ASSIGN_OR_RETURN(const core::SyncLimits limits,
                    LimitsOf(request.limit, kFeedEventsDefault, kFeedEventsMax));
-  ASSIGN_OR_RETURN(auto found, core::ReadFeed(store_, context_, request.cursor, limits));
+  ASSIGN_OR_RETURN(auto found, core::ReadFeed(store_, context_, request.cursor, limits,
+                                              request.lists_recipients));
   NameCache names(&store_, config_.shards);
   size_t countable = kMembersCountedMax;
   FeedPage page{{}, std::move(found.next), found.more};
@@ -105,8 +108,7 @@ Result<FeedPage> ChatReads::Read(const FeedRequest& request) const {
 }
 
 Status ChatReads::CheckMember(Uin group, Uin user) const {
-  if (core::ReadLive(store_, core::MemberKey(core::ShardOf(group, config_.shards), group, user)))
-    return {};
+  if (visibility_.IsMember(group, user)) return {};
   return Status::Refused(
       fmt::format("user {} is not a member of group {}", user.value(), group.value()));
 }
@@ -114,8 +116,7 @@ Status ChatReads::CheckMember(Uin group, Uin user) const {
 Signals ChatReads::SignalsOfUser(const SignalsRequest& request, const SignalBoard& board,
                                  bool is_online) const {
   if (request.user == Uin()) return Describe(is_online, {});
-  if (Blocks(request.user, request.with) || Blocks(request.with, request.user))
-    return Describe(false, {});
+  if (visibility_.EitherBlocks(request.user, request.with)) return Describe(false, {});
   if (!board.IsTyping(request.with, request.user)) return Describe(is_online, {});
   return Describe(is_online, {request.with});
 }
@@ -124,14 +125,11 @@ Result<Signals> ChatReads::SignalsOfGroup(const SignalsRequest& request,
                                           const SignalBoard& board) const {
   RETURN_IF_ERROR(CheckMember(request.with, request.user));
   std::vector<Uin> typists = board.TypistsIn(request.with);
-  std::erase(typists, request.user);
+  std::erase_if(typists, [&](Uin typist) {
+    return typist == request.user || !visibility_.IsMember(request.with, typist) ||
+           visibility_.EitherBlocks(request.user, typist);
+  });
   return Describe(false, typists);
-}
-
-bool ChatReads::Blocks(Uin user, Uin peer) const {
-  const auto row =
-      core::ReadLive(store_, core::ContactKey(core::ShardOf(user, config_.shards), user, peer));
-  return row && core::DecodeContact(*row).value_or(core::Contact()).blocked;
 }
 
 Signals ChatReads::Describe(bool is_online, const std::vector<Uin>& typists) const {

@@ -1,6 +1,7 @@
 // ChatReads builds the responses to chat requests from applied rows. Not thread safe.
 #pragma once
 
+#include "core/messaging/query/visibility.h"
 #include "core/messaging/views/conversation_index.h"
 #include "router/directory/local_reads.h"
 #include "router/requests/signal_board.h"
@@ -30,13 +31,13 @@ class ChatReads {
                                        const SignalBoard& board) const;
 
  private:
-  bool Blocks(core::Uin user, core::Uin peer) const;
   Signals Describe(bool is_online, const std::vector<core::Uin>& typists) const;
 
   const core::ClusterConfig& config_;
   const core::StoreView& store_;
   const LocalReads& reads_;
   const core::SyncContext context_;
+  const core::Visibility visibility_{&store_, config_.shards};
 };
 
 }  // namespace homeport::router

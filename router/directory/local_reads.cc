@@ -113,6 +113,7 @@ Result<LocalReads::SyncRead> LocalReads::Sync(const SyncRequest& request,
   SyncResult& result = read.result;
   result.snapshot = std::move(page.snapshot);
   result.more = page.more;
+  result.undelivered = std::move(page.undelivered);
   if (page.account) {
     static_cast<AccountInfo&>(result.account.emplace()) = std::move(page.account->account);
     result.devices = std::move(page.account->devices);

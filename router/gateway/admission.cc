@@ -234,6 +234,21 @@ Status Admission::Serves(Uin uin, const std::optional<core::AccountInfo>& accoun
                   uin.value(), options_.region));
 }
 
+bool Admission::IsSilent(Incarnation region) const {
+  constexpr std::chrono::seconds kSilentAfter{3};
+  if (region == self_) return false;
+  return options_.config.FindRegion(region) == nullptr || states_.takeovers().IsDead(region) ||
+         region_.SilenceOf(region, now_) > kSilentAfter;
+}
+
+Status Admission::CheckKnowsMembers(Uin group) const {
+  const Incarnation home = directory_.Home(group).home;
+  if (options_.config.FindRegion(home) == nullptr || !IsSilent(home)) return {};
+  return Status::Unavailable(fmt::format(
+      "the user is not known to be a member of group {}, whose home {} does not respond; try again",
+      group.value(), directory_.RegionName(home)));
+}
+
 Status Admission::ServesLatest(Uin uin) {
   RETURN_IF_ERROR(directory_.ServedHere(uin));
   RETURN_IF_ERROR(states_.CheckUnblocked(self_));

@@ -57,6 +57,11 @@ class Admission {
   core::Status Serves(core::Uin uin, core::AccountKind kind, std::string_view noun);
   core::Status Serves(core::Uin uin, const std::optional<core::AccountInfo>& account,
                       core::AccountKind kind, std::string_view noun);
+  // Returns whether nothing has been heard of that region for a few seconds.
+  bool IsSilent(core::Incarnation region) const;
+  // Returns kUnavailable if the group's home is silent. A user who is no member here may then have
+  // joined there, and must not get a final refusal.
+  core::Status CheckKnowsMembers(core::Uin group) const;
   // What is known of it here is the last word.
   core::Status ServesLatest(core::Uin uin);
 

@@ -194,6 +194,7 @@ void Gateway::Tick(Instant now, GatewayOutput* out) {
   impl_->Begin(now, out);
   impl_->RefuseLateArrivals();
   for (const Strangers::Held& held : impl_->strangers.TakeExpired(now)) held();
+  impl_->own_writes.Tick(now);
   impl_->ServePolls();
   impl_->TellWhatWaited();
   impl_->SumUpFollows();
@@ -207,7 +208,8 @@ std::optional<Instant> Gateway::NextDeadline() const {
   for (const auto& due :
        {impl_->queue ? impl_->queue->NextDeadline(impl_->commands.size()) : std::nullopt,
         impl_->polls.NextDeadline(), impl_->arrivals.NextDeadline(),
-        impl_->strangers.NextDeadline(), impl_->follow_journal.NextDeadline(),
+        impl_->strangers.NextDeadline(), impl_->own_writes.NextDeadline(),
+        impl_->follow_journal.NextDeadline(),
         impl_->polls.has_signal_polls() ? impl_->signals.NextDeadline() : std::nullopt}) {
     if (due && (!next || *due < *next)) next = due;
   }

@@ -30,6 +30,11 @@ bool Gateway::Impl::Authorize(const Origin& origin, const core::Caller* caller,
         &std::get<core::PutRecord>(std::get<core::ChangeCommand>(request->body)));
   }
   if (status.ok()) return true;
+  if (const AccessRule rule = RuleOf(request->body);
+      status.code() == core::Code::kRefused &&
+      (rule.users == AccessRule::Users::kIfMember || rule.users == AccessRule::Users::kIfVisible)) {
+    if (Status unsure = admission.CheckKnowsMembers(rule.account); !unsure.ok()) status = unsure;
+  }
   Reply(origin, status);
   // A refusal must stay cheap, so a node does not run it again after a barrier.
   using Kind = GatewayOutput::Reply::Kind;

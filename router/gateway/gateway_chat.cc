@@ -30,17 +30,35 @@ std::optional<ResponseBody> Gateway::Impl::TryIndexed(const Request& request, bo
   const core::ConversationIndex index(store, options.config.shards, request.user);
   if (!index.is_complete() || index.unindexed_items() >= kIndexFromItems)
     out->to_index.push_back(request.user);
-  if (index.is_complete()) return BodyOf(chat.Read(request, index));
+  awaits_group = index.awaited_group();
+  const bool has_posts = awaits_group == Uin() || !admission.CheckKnowsMembers(awaits_group).ok();
+  if (index.is_complete() && has_posts) return BodyOf(chat.Read(request, index));
   if (!last) return std::nullopt;
   return Status::Unavailable("the user's conversations are still being indexed; try again");
 }
 
+void Gateway::Impl::AfterOwnWrites(const Origin& origin, Uin user, Uin with,
+                                   std::function<void()> answer) {
+  repeats.Wait(origin);
+  own_writes.AwaitSent(
+      now, user, with,
+      [this, origin, came = now, held = lease, answer = std::move(answer)](Status status) {
+        repeats.StopWaiting(origin);
+        if (status.ok() && now > came) status = CheckLease(origin, held);
+        if (!status.ok()) return Reply(origin, status);
+        lease = held;
+        answer();
+      });
+}
+
 void Gateway::Impl::Answer(const Origin& origin, const ConversationsRequest& request) {
-  AnswerOrHold(origin, request, kIndexWaitMs);
+  AfterOwnWrites(origin, request.user, {},
+                 [=, this] { AnswerOrHold(origin, request, kIndexWaitMs); });
 }
 
 void Gateway::Impl::Answer(const Origin& origin, const HistoryRequest& request) {
-  AnswerOrHold(origin, request, kIndexWaitMs);
+  AfterOwnWrites(origin, request.user, request.with,
+                 [=, this] { AnswerOrHold(origin, request, kIndexWaitMs); });
 }
 
 std::optional<ResponseBody> Gateway::Impl::Try(const ConversationsRequest& request, bool last) {
@@ -48,7 +66,11 @@ std::optional<ResponseBody> Gateway::Impl::Try(const ConversationsRequest& reque
 }
 
 std::optional<ResponseBody> Gateway::Impl::Try(const HistoryRequest& request, bool last) {
-  return TryIndexed(request, last);
+  std::optional<ResponseBody> page = TryIndexed(request, last);
+  const Status* error = page ? std::get_if<Status>(&*page) : nullptr;
+  if (error != nullptr && error->code() == core::Code::kRefused)
+    RETURN_IF_ERROR(admission.CheckKnowsMembers(request.with));
+  return page;
 }
 
 void Gateway::Impl::Answer(const Origin& origin, const GroupsRequest& request) {
@@ -57,8 +79,10 @@ void Gateway::Impl::Answer(const Origin& origin, const GroupsRequest& request) {
 }
 
 void Gateway::Impl::Answer(const Origin& origin, const ExportRequest& request) {
-  const Status served = admission.Serves(request.user, AccountKind::kUser, "user");
-  ReplyOnce(origin, served.ok() ? BodyOf(chat.Read(request)) : served);
+  AfterOwnWrites(origin, request.user, {}, [=, this] {
+    const Status served = admission.Serves(request.user, AccountKind::kUser, "user");
+    ReplyOnce(origin, served.ok() ? BodyOf(chat.Read(request)) : served);
+  });
 }
 
 void Gateway::Impl::Answer(const Origin& origin, FeedRequest request) {

@@ -77,8 +77,12 @@ void Gateway::Impl::Submit(const Origin& origin, core::Command command, Instant 
   const auto about = AwaitedWord(sender, stranger);
   if (!about.ok()) return Reply(origin, about.status());
   if (*about) return HoldForWord(origin, **about, sender, std::move(command), came);
-  if (message != nullptr && AwaitsJoining(*message, came)) {
-    return HoldForWord(origin, sender, sender, std::move(command), came);
+  if (message != nullptr && AwaitsJoining(*message)) {
+    if (now - came < StrangersOptions().word_within) {
+      return HoldForWord(origin, sender, sender, std::move(command), came);
+    }
+    if (Status unsure = admission.CheckKnowsMembers(message->to); !unsure.ok())
+      return Reply(origin, unsure);
   }
   PendingCommand pending{origin, AnswerOf(command), now, IsOneOf<core::OrderRegion>(command)};
   if (const auto* reserve = std::get_if<core::ReserveHandle>(&command)) {
@@ -86,6 +90,15 @@ void Gateway::Impl::Submit(const Origin& origin, core::Command command, Instant 
   }
   const auto* put = std::get_if<core::PutRecord>(&command);
   if (put != nullptr && put->table == core::kRevocationTable) pending.revokes = put->user;
+  std::visit(
+      [&]<class One>(const One& one) {
+        if constexpr (core::AccountCommand<One> && !std::is_same_v<One, core::ReserveHandle>) {
+          if (core::ActsOnOwnAccount<One>()) return;
+          pending.actor = core::ActorOf(one).value_or(Uin());
+          pending.group = core::AccountOf(one);
+        }
+      },
+      command);
   repeats.Wait(origin);
   const auto move = admission.MoveAfter(command);
   Execute(std::move(command), std::move(pending));
@@ -148,6 +161,14 @@ void Gateway::OnDone(Instant now, const replicator::Done& done, GatewayOutput* o
   ResponseBody answer = status.ok() ? pending.answer_of(done.result) : ResponseBody(status);
   if (auto* written = std::get_if<WrittenAnswer>(&answer); written && !pending.claimed.empty()) {
     written->proof = self.admission.ProofOf(pending.claimed, written->number);
+  }
+  if (status.ok() && pending.actor != Uin()) {
+    return self.own_writes.AwaitEcho(now, pending.actor, pending.group,
+                                     [&self, origin = pending.origin, answer,
+                                      is_confirmed = done.is_confirmed](const Status& echoed) {
+                                       self.Release(origin, echoed.ok() ? answer : echoed);
+                                       self.out->replies.back().is_confirmed = is_confirmed;
+                                     });
   }
   self.Release(pending.origin, std::move(answer));
   out->replies.back().is_confirmed = done.is_confirmed;

@@ -25,6 +25,7 @@
 #include "core/messaging/values/snapshot.h"
 #include "router/access/authorizer.h"
 #include "router/chat/chat_reads.h"
+#include "router/chat/own_writes.h"
 #include "router/directory/directory.h"
 #include "router/directory/local_reads.h"
 #include "router/directory/region_states.h"
@@ -57,6 +58,9 @@ struct PendingCommand {
   std::optional<core::MoveHome> follows = {};  // ordered by the follow policy
   bool sums_up_follows = false;
   core::Uin revokes = {};  // The user whose tokens it revokes.
+  // If a user changes a group, the response waits until the user's home has the change.
+  core::Uin actor = {};
+  core::Uin group = {};
 };
 
 struct ArrivedRequest {
@@ -128,7 +132,7 @@ struct Gateway::Impl {
                    core::Instant came);
   // A post to a group of another region by who is no member as far as is known here. It may have
   // overtaken the joining, so it waits a while for news of its sender.
-  bool AwaitsJoining(const core::SendMessage& message, core::Instant came) const;
+  bool AwaitsJoining(const core::SendMessage& message) const;
   void LookAtJoining(core::Uin user);
   bool CanAskAbout(const Admission::Stranger& stranger) const;
 
@@ -177,6 +181,9 @@ struct Gateway::Impl {
   std::optional<ResponseBody> Try(const HistoryRequest& request, bool last);
   std::optional<ResponseBody> Try(const FeedRequest& request, bool last);
   std::optional<ResponseBody> Try(const SignalsRequest& request, bool last);
+  // Calls `answer` once the views show what the user has sent, as in OwnWrites::AwaitSent.
+  void AfterOwnWrites(const Origin& origin, core::Uin user, core::Uin with,
+                      std::function<void()> answer);
   // A device of this user has begun or ended a wait. It does nothing for 0.
   void NoteListener(core::Uin user);
 
@@ -207,6 +214,8 @@ struct Gateway::Impl {
   LocalReads reads;
   ChatReads chat{&options.config, store, &reads};
   SignalBoard signals;
+  OwnWrites own_writes{&options.config, self, store,
+                       [this](core::Incarnation other) { return admission.IsSilent(other); }};
   LongPolls polls;
   Arrivals arrivals;
   Strangers strangers;

@@ -98,8 +98,8 @@ std::optional<ResponseBody> Gateway::Impl::Try(const SyncRequest& request, bool 
   if (request.device != core::DeviceNumber()) NoteAwaited(request.user, page);
   // Another token than the one brought is news too: the client may have to step back.
   const bool same_token = request.snapshot.empty() || request.snapshot == page.snapshot;
-  const bool is_empty =
-      page.messages.empty() && page.contacts.empty() && page.conversations.empty() && !page.more;
+  const bool is_empty = page.messages.empty() && page.contacts.empty() &&
+                        page.conversations.empty() && page.undelivered.empty() && !page.more;
   // Older clients cannot see memberships, and would take such a page for the end of the wait.
   const bool has_only_memberships = !page.memberships.empty() && !page.account;
   if (!last && is_empty && (same_token || has_only_memberships)) return std::nullopt;

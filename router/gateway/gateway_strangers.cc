@@ -44,14 +44,16 @@ void Gateway::Impl::HoldForWord(const Origin& origin, Uin about, Uin sender, cor
                  });
 }
 
-bool Gateway::Impl::AwaitsJoining(const core::SendMessage& message, Instant came) const {
-  if (!message.to_group || now - came >= StrangersOptions().word_within) return false;
+bool Gateway::Impl::AwaitsJoining(const core::SendMessage& message) const {
+  if (!message.to_group) return false;
   const uint16_t shards = options.config.shards;
   const auto group = core::FindAccount(*store, shards, message.to);
   if (!group || group->owner == Uin() || group->home == self) return false;
-  const std::string key =
-      core::MemberKey(core::ShardOf(message.to, shards), message.to, message.from);
-  return !core::ReadLive(*store, key).has_value();
+  // A retry gets its first response, whatever has happened since.
+  const std::string sent = core::RememberedKey(core::ShardOf(message.from, shards), message.from,
+                                               Uin(), message.client_message);
+  return !core::Visibility(store, shards).IsMember(message.to, message.from) &&
+         !core::ReadLive(*store, sent);
 }
 
 // A joining is an event in the new member's inbox.

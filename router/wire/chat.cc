@@ -42,6 +42,7 @@ struct ChatRequestWriter {
   }
   void operator()(const FeedRequest& from) {
     to.setFeed();
+    to.setListsRecipients(from.lists_recipients);
     Common({}, {}, from.cursor, from.limit, from.wait_ms);
   }
   void operator()(const SignalsRequest& from) {
@@ -72,6 +73,9 @@ void FillEvent(wire::FeedEvent::Builder to, const FeedEvent& from) {
   to.setLast(from.last.value());
   if (from.message) FillMessage(to.initMessage(), *from.message);
   if (from.account) FillAccount(to.initAccount(), *from.account);
+  if (!from.recipients) return;
+  auto recipients = to.initRecipients(from.recipients->size());
+  for (unsigned i = 0; i < recipients.size(); ++i) recipients.set(i, (*from.recipients)[i].value());
 }
 
 Status ReadEvent(wire::FeedEvent::Reader from, FeedEvent* to) {
@@ -91,6 +95,8 @@ Status ReadEvent(wire::FeedEvent::Reader from, FeedEvent* to) {
   to->last = core::Seq(from.getLast());
   if (from.hasMessage()) RETURN_IF_ERROR(ReadMessage(from.getMessage(), &to->message.emplace()));
   if (from.hasAccount()) RETURN_IF_ERROR(ReadAccount(from.getAccount(), &to->account.emplace()));
+  if (from.hasRecipients()) to->recipients.emplace();
+  for (const uint64_t user : from.getRecipients()) to->recipients->emplace_back(user);
   return ReadKind(from.getKind(), &to->kind);
 }
 
@@ -185,7 +191,7 @@ Status ReadChat(wire::ChatRequest::Reader from, RequestBody* to) {
       *to = ExportRequest{user, cursor};
       return {};
     case wire::ChatRequest::FEED:
-      *to = FeedRequest{cursor, from.getLimit(), from.getWaitMs()};
+      *to = FeedRequest{cursor, from.getLimit(), from.getWaitMs(), from.getListsRecipients()};
       return {};
     case wire::ChatRequest::SIGNALS:
       *to = SignalsRequest{user, other, cursor, from.getWaitMs()};

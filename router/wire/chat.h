@@ -88,7 +88,8 @@ struct FeedPage {
 struct FeedRequest {
   std::string cursor = {};  // "now" skips all earlier events.
   uint32_t limit = 0;
-  uint32_t wait_ms = 0;  // How long to wait for an event, up to 30 s.
+  uint32_t wait_ms = 0;           // How long to wait for an event, up to 30 s.
+  bool lists_recipients = false;  // Fills in `recipients` of new posts.
   using Response = FeedPage;
   static constexpr core::Issuer kIssuer = core::Issuer::kClient;
   static core::Uin subject() { return {}; }  // Any region serves it.

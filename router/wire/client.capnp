@@ -299,7 +299,7 @@ struct Response {
     sequenced :group { isSequenced @9 :Bool; groupSeq @10 :UInt64; }
     accounts @11 :List(Account);
     members @12 :List(UInt64);
-    sync :group { messages @13 :List(SyncMessage); nextSnapshot @14 :Data; more @15 :Bool; account @19 :Account; devices @20 :List(Device); contacts @23 :List(Contact); conversations @29 :List(Conversation); lostNames @54 :List(LostName); memberships @55 :List(Membership); }
+    sync :group { messages @13 :List(SyncMessage); nextSnapshot @14 :Data; more @15 :Bool; account @19 :Account; devices @20 :List(Device); contacts @23 :List(Contact); conversations @29 :List(Conversation); lostNames @54 :List(LostName); memberships @55 :List(Membership); undelivered @58 :List(Undelivered); }
     status @16 :Status;
     digest :group { digests @17 :List(Digest); }
     device @21 :UInt16;                                  # registerDevice
@@ -326,6 +326,7 @@ struct Response {
 # ---- The requests and responses of chat.h.
 
 struct Membership { group @0 :UInt64; groupName @1 :Data; isMember @2 :Bool; }
+struct Undelivered { reason @0 :UInt8; to @1 :UInt64; message @2 :UInt64; clientMessageId @3 :UInt64; revision @4 :Version; }
 
 struct ChatRequest {
   user @0 :UInt64;
@@ -333,6 +334,7 @@ struct ChatRequest {
   cursor @2 :Data;
   limit @3 :UInt32;
   waitMs @4 :UInt32;
+  listsRecipients @13 :Bool;
   union {
     conversations @5 :Void;
     history @6 :Void;
@@ -363,6 +365,7 @@ struct FeedEvent {
   last @12 :UInt64;
   message @13 :SyncMessage;
   account @14 :Account;
+  recipients @15 :List(UInt64);
 }
 
 struct ChatResponse {

@@ -88,6 +88,7 @@ struct SyncResult {
   std::string snapshot;
   bool more = false;
   std::vector<MembershipView> memberships = {};
+  std::vector<core::Undelivered> undelivered = {};
 };
 // How far a device has a team's table of its user: the snapshot of its last sync of it.
 struct RecordsPlace {

@@ -98,6 +98,7 @@ Status ReadSyncResult(wire::Response::Sync::Reader from, ResponseBody* to) {
   for (auto message : from.getMessages()) {
     RETURN_IF_ERROR(ReadMessage(message, &result.messages.emplace_back()));
   }
+  for (auto one : from.getUndelivered()) result.undelivered.push_back(core::ReadUndelivered(one));
   for (auto membership : from.getMemberships()) {
     result.memberships.push_back(
         {Uin(membership.getGroup()), String(membership.getGroupName()), membership.getIsMember()});

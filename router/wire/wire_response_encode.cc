@@ -183,6 +183,11 @@ void Fill(wire::Response::Builder to, const SyncResult& from) {
   for (size_t i = 0; i < from.messages.size(); ++i) {
     FillMessage(messages[i], from.messages[i]);
   }
+  if (!from.undelivered.empty()) {
+    auto notices = sync.initUndelivered(from.undelivered.size());
+    for (unsigned i = 0; i < notices.size(); ++i)
+      core::FillUndelivered(from.undelivered[i], notices[i]);
+  }
   if (from.memberships.empty()) return;
   auto memberships = sync.initMemberships(from.memberships.size());
   for (size_t i = 0; i < from.memberships.size(); ++i) {

@@ -385,6 +385,13 @@ TEST_F(AuthorizerTest, ATokenForOneDeviceDoesNotSyncAnother) {
   EXPECT_EQ(Check(SyncOf(bob_, 2), token), "forbidden");
 }
 
+TEST_F(AuthorizerTest, ADevicesTokenRemovesOnlyThatDevice) {
+  const ChangeCommand removal = core::RemoveDevice{bob_, DeviceNumber(2)};
+  EXPECT_EQ(Check(removal, DeviceToken("bob", 1)), "forbidden");
+  EXPECT_EQ(Check(removal, DeviceToken("bob", 2)), "ok");
+  EXPECT_EQ(Check(removal, tokens_->IssueToUser("bob")), "ok");
+}
+
 TEST_F(AuthorizerTest, OnlyItsMembersSeeAClosedGroup) {
   const std::string token = tokens_->IssueToUser("bob");
   const std::vector<RequestBody> lookups = {

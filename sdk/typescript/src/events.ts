@@ -21,6 +21,8 @@ export interface ChatEvents {
   /** The read position or the receipts of a conversation changed. */
   conversation: [conversation: Schemas["Conversation"]];
   membership: [membership: Schemas["Membership"]];
+  /** The recipient's home refused a message, an edit or a contact request that had been sent. */
+  undelivered: [notice: Schemas["Undelivered"]];
   /** The device was away for longer than messages are retained, so it may have missed some. */
   gap: [];
   /** The user's home has committed an outbox entry. */
@@ -51,6 +53,7 @@ export class Emitter {
     contact: new Set(),
     conversation: new Set(),
     membership: new Set(),
+    undelivered: new Set(),
     gap: new Set(),
     sent: new Set(),
     failed: new Set(),

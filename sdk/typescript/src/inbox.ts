@@ -114,6 +114,7 @@ export class Inbox {
     for (const row of conversations) this.#events.emit("conversation", row);
     for (const row of memberships) this.#events.emit("membership", row);
     for (const [event, message] of changes) this.#events.emit(event, message);
+    for (const notice of page.undelivered ?? []) this.#events.emit("undelivered", notice);
   }
 
   async #save(change: Partial<DeviceState>, batch = new Batch(this.#store)): Promise<void> {

@@ -1138,8 +1138,19 @@ export interface components {
             /** @description The conversations whose positions changed */
             conversations: components["schemas"]["Conversation"][];
             messages: components["schemas"]["Message"][];
+            /** @description What the user sent and its recipient did not get. Absent if there is none. */
+            undelivered?: components["schemas"]["Undelivered"][];
             /** @description The open rooms that the user joined or left, and the user's groups that were deleted */
             memberships?: components["schemas"]["Membership"][];
+        };
+        /** @description A message, an edit (with `revision`) or a contact request (without `id`) that was acknowledged and then refused by the home of `to`. */
+        Undelivered: {
+            to: components["schemas"]["Id"];
+            /** @description `not_member`, `blocked`, `no_account`, `key_reused` or `contacts_full`. Later versions may add others. */
+            reason: string;
+            id?: components["schemas"]["Id"];
+            client_message_id?: components["schemas"]["Id"];
+            revision?: string;
         };
         Membership: {
             group: components["schemas"]["Id"];
