@@ -30,7 +30,8 @@ class Suite:
 
 SUITES = (Suite("RandomTakeoversTest", "replicator_test", 1),
           Suite("GatewayWorldsTest", "gateway_worlds_test", 15),
-          Suite("RandomNodesTest", "nodes_test", 1))
+          Suite("RandomNodesTest", "nodes_test", 1),
+          Suite("ReferenceModelTest", "nodes_test", 3))
 
 
 def run_seeds(program: Path, suite: Suite, seeds: range) -> str:

@@ -15,5 +15,5 @@ homeport_test(gateway_worlds_test worlds/*_test.cc NO_THREADS
   USES router/gateway router/client coordination/registry coordination/store region_world)
 
 # Simulated regions with nodes, and the unit tests of the parts that only nodes use.
-homeport_test(nodes_test nodes/*.cc WITH_BUGS NO_THREADS TIMEOUT 400 SLOW Rules/PlantedNodeBugTest.*
+homeport_test(nodes_test nodes/*.cc model/*.cc WITH_BUGS NO_THREADS TIMEOUT 400 SLOW Rules/PlantedNodeBugTest.*
   USES router/nodes router/client coordination/registry coordination/store region_world)

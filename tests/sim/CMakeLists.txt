@@ -25,6 +25,7 @@ homeport_commit_seeds(region replicator_test RegionTest.LosesNothingAndDeliversO
 homeport_commit_seeds(gateway gateway_worlds_test GatewayWorldsTest.EveryDeviceGetsAllOnceWhateverIsLostOnTheWay 5)
 homeport_commit_seeds(takeovers replicator_test RandomTakeoversTest.NothingIsLostNorTwiceWhoeverDiesAndWhateverFails 5)
 homeport_commit_seeds(nodes nodes_test RandomNodesTest.NothingIsLostDoubledOrStaleWhateverFails 5)
+homeport_commit_seeds(model nodes_test ReferenceModelTest.AgreesWithNodes 5)
 add_test(NAME sim.tells_a_failure COMMAND homeport-sim --seeds 400 --bug fill-skipped)
 set_tests_properties(sim.tells_a_failure PROPERTIES
   TIMEOUT 120 PASS_REGULAR_EXPRESSION "breaks a promise.*options: .*the last 50 events.*again: homeport-sim --seeds 1 --start")
