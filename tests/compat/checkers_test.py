@@ -1,13 +1,18 @@
 """Each comparison of the compatibility tests notices a planted break, and allows an addition."""
 
+import base64
+import json
+import shutil
+import tarfile
 import tempfile
 import unittest
 from pathlib import Path
 
 import recordings
 from compare import differences, json_facts, missing_facts
-from harness import RELEASE
-from surface import command_line, config_keys, metrics
+from programs import built_sdk, scratch_directory
+from releases import LATEST, RELEASES
+from surface import command_line, config_keys, metrics, sdk_types
 
 
 class StoredResultsTest(unittest.TestCase):
@@ -53,7 +58,7 @@ class FactsTest(unittest.TestCase):
                          ["region: lag has label from", "region: lag is a gauge"])
 
     def test_notices_a_configuration_key_that_the_daemon_does_not_know(self) -> None:
-        sample = (RELEASE / "config" / "smallest.toml").read_text()
+        sample = (LATEST.directory / "config" / "smallest.toml").read_text()
         with tempfile.TemporaryDirectory() as directory:
             file = Path(directory) / "cluster.toml"
             self.assertIsNone(config_keys.parse_error(file, sample.splitlines()))
@@ -61,25 +66,63 @@ class FactsTest(unittest.TestCase):
         self.assertIn("removed_key", error or "")
 
 
+class SdkTypesTest(unittest.TestCase):
+    def test_notices_breaks_and_allows_an_optional_member(self) -> None:
+        sdk = built_sdk()
+        with scratch_directory() as copy:
+            shutil.copytree(sdk / "dist", copy / "dist")
+            shutil.copy(sdk / "package.json", copy)
+            (copy / "node_modules").symlink_to(sdk / "node_modules")
+            for name, old, new in (
+                    ("index", "{ randomId }", "{}"),
+                    ("chat_client", "flush()", "flush(ms: number)"),
+                    ("store", "install: string", "install: number"),
+                    ("store", "snapshot: string", "snapshot?: string"),
+                    ("store", "interface Store {", "interface Store { clear(): void;"),
+                    ("store", "interface Range {", "interface Range { added?: number;")):
+                file = copy / "dist" / f"{name}.d.ts"
+                file.write_text(file.read_text().replace(old, new))
+            lost = missing_facts(recordings.load(LATEST)["sdk_types"], sdk_types.observe(copy))
+        self.assertEqual({fact.partition(":")[0] for fact in lost},
+                         {"typeof randomId", "typeof randomId()", "ChatClient.flush", "Store",
+                          "DeviceState.install", "DeviceState.snapshot"})
+
+
+class ArchivesTest(unittest.TestCase):
+    def test_hold_no_private_key(self) -> None:
+        contents = []
+        for release in RELEASES.values():
+            for path in release.directory.glob("*.tar.xz"):
+                with tarfile.open(path) as archive:
+                    for member in archive:
+                        if member.name.endswith(".bundle"):
+                            files = json.load(archive.extractfile(member))["files"]
+                            contents += map(base64.b64decode, files.values())
+                        elif member.isfile() and not member.issparse():
+                            contents.append(archive.extractfile(member).read())
+        self.assertTrue(any(b"BEGIN CERTIFICATE" in content for content in contents))
+        self.assertFalse(any(b"PRIVATE KEY" in content for content in contents))
+
+
 class RecordingsTest(unittest.TestCase):
     def test_notices_a_lost_fact_of_each_kind(self) -> None:
-        released = recordings.load()
-        for kind in recordings.KINDS:
+        released = recordings.load(LATEST)
+        for kind in released:
             lost = min(released[kind])
             current = {**released, kind: (released[kind] - {lost}) | {"an addition"}}
             self.assertEqual(list(recordings.regressions(released, current)),
                              [f"{kind}.txt: no longer true: {lost}"])
 
     def test_notices_a_command_without_a_recording_or_a_reason(self) -> None:
-        released = recordings.load()
+        released = recordings.load(LATEST)
         released["command_line"].add("homeport user forget: runs")
-        reasons = recordings.load_reasons()
+        reasons = recordings.load_reasons(LATEST)
         self.assertEqual(len(list(recordings.gaps(released, reasons))), 1)
         self.assertEqual(list(recordings.gaps(released, {**reasons, "user forget": "Why."})), [])
 
     def test_notices_a_reason_that_is_out_of_date(self) -> None:
-        reasons = {**recordings.load_reasons(), "user show": "Why."}
-        self.assertEqual(len(list(recordings.gaps(recordings.load(), reasons))), 1)
+        reasons = {**recordings.load_reasons(LATEST), "user show": "Why."}
+        self.assertEqual(len(list(recordings.gaps(recordings.load(LATEST), reasons))), 1)
 
 
 if __name__ == "__main__":

@@ -1,14 +1,14 @@
-"""A cluster directory written by the release is converted to nodes, one region at a time."""
+"""A cluster directory written by release 9b9a805 is converted to nodes, one region at a time."""
 
 import re
 import signal
-import subprocess
 import time
-from datetime import timedelta
+from pathlib import Path
 
 import fixture
 import stored_data_test as stored
-from harness import Cluster, check, free_ports, program, scratch_directory
+from harness import Cluster, check, free_ports
+from releases import FIRST
 
 
 def add_nodes(cluster: Cluster, name: str) -> None:
@@ -26,22 +26,14 @@ def add_nodes(cluster: Cluster, name: str) -> None:
         cluster.config_file.read_text(), count=1))
 
 
-def daemon(cluster: Cluster, name: str, *args: str) -> subprocess.Popen[bytes]:
-    return subprocess.Popen(
-        [program("homeportd"), "--config", cluster.config_file, "--region", name, *args],
-        env=cluster.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-
-
 def convert_with_crashes(cluster: Cluster, name: str) -> None:
     """Kills node 1 later and later, until it has got through the conversion."""
-    store = daemon(cluster, name, "--role", "coordinator", "--new")
-    coordinator = subprocess.Popen(
-        [program("homeportd"), "--config", cluster.config_file, "--role", "coordinator"],
-        env=cluster.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    directory = cluster.data / cluster.region(name).get("directory", name) / "node-1"
+    store = cluster.start_daemon("--region", name, "--role", "coordinator", "--new")
+    coordinator = cluster.start_daemon("--role", "coordinator")
+    directory = Path(cluster.data, cluster.region(name).get("directory", name), "node-1")
     try:
         for attempt in range(100):
-            node = daemon(cluster, name, "--role", "node", "--node", "1")
+            node = cluster.start_daemon("--region", name, "--role", "node", "--node", "1")
             time.sleep(0.02 * 1.1**attempt)  # The moment of the crash, which no result depends on.
             node.kill()
             check(node.wait() == -signal.SIGKILL, "the node starts after every crash")
@@ -55,10 +47,9 @@ def convert_with_crashes(cluster: Cluster, name: str) -> None:
 
 
 def main() -> None:
-    env = fixture.clock_at(fixture.WRITTEN_AT + timedelta(minutes=30))
-    with scratch_directory() as root, Cluster(root / "data", env) as cluster:
-        recording = fixture.unpack(root)
-        cluster.relocate()
+    env = fixture.clock_at(fixture.READ_AT)
+    with Cluster(create=False, processes=False, env=env) as cluster:
+        recording = fixture.unpack(FIRST.directory / fixture.CLUSTER, cluster)
         unconverted = cluster.config_file.read_text()
         for name in ("hk", "sh"):
             add_nodes(cluster, name)
@@ -70,7 +61,8 @@ def main() -> None:
 
         converted = cluster.config_file.read_text()
         cluster.config_file.write_text(unconverted)
-        check(daemon(cluster, "hk").wait(60) != 0, "no daemon starts on a converted directory")
+        check(cluster.start_daemon("--region", "hk").wait(60) != 0,
+              "no daemon starts on a converted directory")
         cluster.config_file.write_text(converted)
 
         # The nodes that copied their rows now serve what the release has written.

@@ -1,11 +1,24 @@
-"""Writes 9b9a805/cluster.tar.xz. $HOMEPORT_BIN must hold the programs of release 9b9a805."""
+"""Writes the archives of a release. $HOMEPORT_BIN must hold that release's programs.
 
-import tempfile
+    make_fixture.py RELEASE SOURCE_DIR
+
+SOURCE_DIR is the release's checkout, in which the SDK is built if the release has one.
+"""
+
+import contextlib
+import os
+import sys
+import time
+from collections.abc import Iterator
+from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
 
+import chat_story
 import fixture
+import sdk_store
 from harness import Cluster, check, wait_for
+from releases import RELEASES, SECOND, Release
 
 USERS = {"alice": "sh", "anna": "sh", "bob": "hk", "bea": "hk", "carol": "ca", "李雷": "ca"}
 HANDLES = ["alice-handle", "robert", "team-handle", "first-name", "second-name", "passed-on",
@@ -13,12 +26,13 @@ HANDLES = ["alice-handle", "robert", "team-handle", "first-name", "second-name",
 SHARDS = 2
 
 
-def create(cluster: Cluster) -> None:
-    cluster.run("init", "--shards", SHARDS)
+def create(cluster: Cluster, release: Release) -> None:
+    shape = ("--nodes", 3, "--secure") if release >= SECOND else ()
+    cluster.run("init", "--shards", SHARDS, *shape)
     cluster.set_keys(retention_hours=24 * 366, retention_bytes=2**63 - 1,
                      inbox_retention_hours=24 * 366, group_retention_days=3660,
                      device_gone_after_days=366, recall_seconds=24 * 3600, delivered_seconds=0)
-    cluster.set_keys("names", held_back_days=3660)
+    cluster.replace("[names]\n", "[names]\nheld_back_days = 3660\n")
     cluster.up()
 
 
@@ -148,35 +162,73 @@ def read_commands(cluster: Cluster) -> list[list[str]]:
     return commands
 
 
+@contextlib.contextmanager
+def archiving(cluster: Cluster, backups: Path) -> Iterator[None]:
+    """Takes a backup before the block, and archives the streams until after it."""
+    def archived_until() -> str:
+        return cluster.json("backup", "list", "--from", backups)["backups"][-1]["archived_until"]
+
+    with cluster.start("backup", "create", "--to", backups, "--continuous"):
+        wait_for("the backup is taken", lambda: any(backups.glob("backups/*.json")))
+        yield
+        now = datetime.fromtimestamp(time.time() + int(cluster.env["FAKETIME"]), timezone.utc)
+        wait_for("the archive has caught up", lambda: (archived_until() or "") > now.isoformat())
+
+
+def write_cluster(cluster: Cluster, release: Release, source: Path) -> None:
+    sends: list[Any] = []
+    recording: dict[str, Any] = {"sends": sends}
+    directories = [cluster.data]
+    create(cluster, release)
+    for write in (write_accounts, write_contacts, write_handles, write_records):
+        write(cluster)
+    write_messages(cluster, sends)
+    old_tokens = take_tokens(cluster)
+    cluster.run("user", "migrate", "carol", "--to", "hk")
+    send(cluster, sends, "--from", "carol", "--to", "alice", "after the migration")
+    cluster.settle()
+    fail_over_and_rejoin(cluster, sends)
+    send(cluster, sends, "--from", "alice", "--group", "team", "after the rejoin")
+    recording["ids"] = {region: cluster.json("id", "allocate", 100, "--region", region)
+                        for region in ("sh", "hk", "ca")}
+    for command in old_tokens:
+        cluster.run(*command)  # The first sync of a device acknowledges its token.
+    cluster.settle()
+    commands = read_commands(cluster) + old_tokens
+    if release >= SECOND:
+        directories.append(Path(cluster.root, "backups"))
+        _, cursor = chat_story.read_feed(cluster, "now")
+        with archiving(cluster, directories[-1]):
+            chat_story.write(cluster)
+            recording["sdk"] = sdk_store.record(cluster, source / "sdk" / "typescript")
+            cluster.settle()
+        recording["feed"] = {"cursor": cursor, "events": chat_story.read_feed(cluster, cursor)[0]}
+        commands += chat_story.read_commands(cluster)
+    recording["latest_tokens"] = take_tokens(cluster)
+    recording["reads"] = [{"command": one, "output": cluster.json(*one)} for one in commands]
+    cluster.settle()
+    cluster.run("down")
+    fixture.pack(release.directory / fixture.CLUSTER, recording, *directories)
+
+
+def write_plan(cluster: Cluster, release: Release) -> None:
+    plan = cluster.json("cluster", "plan", release.directory / "topology.toml")
+    processes = {host["host"]: host["processes"] for host in plan["hosts"]}
+    fixture.pack(release.directory / fixture.PLAN, {"processes": processes}, cluster.data)
+
+
 def main() -> None:
-    env = fixture.clock_at(fixture.WRITTEN_AT)
+    if len(sys.argv) != 3:
+        sys.exit(__doc__)
+    release = RELEASES[sys.argv[1]]
     # The directory's path is stored in cluster.toml, so it must say nothing about this machine.
-    with tempfile.TemporaryDirectory(prefix="homeport-fixture-", dir="/tmp") as name:
-        root = Path(name)
-        sends: list[Any] = []
-        with Cluster(root / "data", env) as cluster:
-            create(cluster)
-            for write in (write_accounts, write_contacts, write_handles, write_records):
-                write(cluster)
-            write_messages(cluster, sends)
-            old_tokens = take_tokens(cluster)
-            cluster.run("user", "migrate", "carol", "--to", "hk")
-            send(cluster, sends, "--from", "carol", "--to", "alice", "after the migration")
-            cluster.settle()
-            fail_over_and_rejoin(cluster, sends)
-            send(cluster, sends, "--from", "alice", "--group", "team", "after the rejoin")
-            ids = {region: cluster.json("id", "allocate", 100, "--region", region)
-                   for region in ("sh", "hk", "ca")}
-            for command in old_tokens:
-                cluster.run(*command)  # The first sync of a device acknowledges its token.
-            latest_tokens = take_tokens(cluster)
-            reads = [{"command": command, "output": cluster.json(*command)}
-                     for command in read_commands(cluster) + old_tokens]
-            cluster.settle()
-        recording = {"reads": reads, "sends": sends, "latest_tokens": latest_tokens, "ids": ids}
-        (root / "staging").mkdir()
-        fixture.pack(cluster.data, recording, root / "staging")
-    print(f"{fixture.ARCHIVE}: {fixture.ARCHIVE.stat().st_size} bytes, {len(reads)} reads")
+    os.environ["HOMEPORT_TMP"] = "/tmp"
+    env = fixture.clock_at(fixture.WRITTEN_AT)
+    if release >= SECOND:
+        with Cluster(create=False, processes=False, env=env) as cluster:
+            write_plan(cluster, release)
+    with Cluster(create=False, processes=False, env=env) as cluster:
+        write_cluster(cluster, release, Path(sys.argv[2]).resolve())
 
 
 if __name__ == "__main__":

@@ -1,8 +1,8 @@
-"""Writes 9b9a805/interfaces. $HOMEPORT_BIN must hold the programs of release 9b9a805.
+"""Writes RELEASE/interfaces. $HOMEPORT_BIN must hold that release's programs.
 
-    record_interfaces.py SOURCE_DIR BUILD_DIR
+    record_interfaces.py RELEASE SOURCE_DIR PREFIX
 
-The two directories are the release's checkout and its build.
+SOURCE_DIR is the release's checkout, with its SDK built. PREFIX is where the release is installed.
 """
 
 import re
@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import recordings
+from releases import RELEASES
 from surface import build
 
 # Only facts that hold in every run are recorded. That leaves out keys that depend on timing.
@@ -27,23 +28,25 @@ def routes_in(openapi: str) -> Iterator[str]:
 
 
 def main() -> None:
-    if len(sys.argv) != 3:
+    if len(sys.argv) != 4:
         sys.exit(__doc__)
-    source, build_dir = map(Path, sys.argv[1:])
-    runs = [build.observe(build_dir) for _ in range(RUNS)]
-    stable = {kind: set.intersection(*(run[kind] for run in runs)) for kind in recordings.KINDS}
-    for kind in recordings.KINDS:
+    release = RELEASES[sys.argv[1]]
+    source, prefix = map(Path, sys.argv[2:])
+    kinds = recordings.kinds_of(release)
+    runs = [build.observe(release, prefix, source / "sdk" / "typescript") for _ in range(RUNS)]
+    stable = {kind: set.intersection(*(run[kind] for run in runs)) for kind in kinds}
+    for kind in kinds:
         for fact in sorted(set.union(*(run[kind] for run in runs)) - stable[kind]):
             print(f"left out, because it depends on timing: {fact}")
 
-    gaps = list(recordings.gaps(stable, recordings.load_reasons()))
+    gaps = list(recordings.gaps(stable, recordings.load_reasons(release)))
     called = {fact.partition(":")[0] for fact in stable["http"]}
     gaps += [f"no tour calls {route}"
              for route in routes_in((source / "docs" / "openapi.yaml").read_text())
              if route not in called]
     if gaps:
         sys.exit("\n".join(gaps))
-    recordings.save(stable)
+    recordings.save(release, stable)
 
 
 if __name__ == "__main__":

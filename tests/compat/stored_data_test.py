@@ -1,14 +1,21 @@
-"""A cluster directory written by the release returns the same results, and accepts new writes."""
+"""A cluster directory written by a release returns the same results, and accepts new writes.
 
-from datetime import timedelta
+    stored_data_test.py RELEASE
+"""
+
+import sys
+from pathlib import Path
 from typing import Any
 
+import chat_story
 import fixture
+import sdk_store
 from compare import differences
-from harness import Cluster, check, scratch_directory
+from harness import REFUSED, Cluster, check
+from programs import built_sdk
+from releases import RELEASES, SECOND, Release
 
 TAKEN = 16
-REFUSED = 23
 
 
 def changed_results(cluster: Cluster, recorded: list[Any]) -> list[str]:
@@ -18,7 +25,7 @@ def changed_results(cluster: Cluster, recorded: list[Any]) -> list[str]:
 
 
 def check_replica_logs_are_intact(cluster: Cluster) -> None:
-    replicas = sorted(cluster.data.glob("*/replica-*"))
+    replicas = sorted(Path(cluster.data).glob("*/replica-*"))
     check(len(replicas) == 12, f"three regions and a former incarnation have replicas: {replicas}")
     for replica in replicas:
         report = cluster.json("queue", "verify", replica)
@@ -136,11 +143,10 @@ def check_old_rows_can_change(cluster: Cluster) -> None:
     check(cluster.json("user", "show", "anna")["home"] == "sh", "the failback returns anna to sh")
 
 
-def main() -> None:
-    env = fixture.clock_at(fixture.WRITTEN_AT + timedelta(minutes=30))
-    with scratch_directory() as root, Cluster(root / "data", env) as cluster:
-        recording = fixture.unpack(root)
-        cluster.relocate()
+def main(release: Release) -> None:
+    env = fixture.clock_at(fixture.READ_AT)
+    with Cluster(create=False, processes=False, env=env) as cluster:
+        recording = fixture.unpack(release.directory / fixture.CLUSTER, cluster)
         check_replica_logs_are_intact(cluster)
         cluster.up()
         cluster.settle()
@@ -148,6 +154,11 @@ def main() -> None:
         check_a_changed_result_is_noticed(cluster)
         check_views_show_old_data(cluster, recording["reads"])
         check_retries_deliver_nothing(cluster, recording)
+        if release >= SECOND:
+            chat_story.check_feed_continues(cluster, recording["feed"])
+            chat_story.check_absences_are_remembered(cluster)
+            sdk_store.check_device_resumes(cluster, built_sdk(), recording["sdk"])
+            chat_story.check_old_messages_can_change(cluster)
         check_old_tokens_return_only_new_messages(cluster, recording)
         check_ids_are_not_reused(cluster, recording)
         check_old_rules_still_apply(cluster)
@@ -156,4 +167,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    main(RELEASES[sys.argv[1]])

@@ -5,7 +5,7 @@ import itertools
 from typing import Any
 
 from surface.api_client import MOVED, HttpClient, Stream, StreamClient
-from surface.observed_cluster import ObservedCluster
+from surface.observer import Observer
 
 NOT_UTF8 = base64.b64encode(b"\xff\xfe").decode()
 
@@ -13,8 +13,8 @@ NOT_UTF8 = base64.b64encode(b"\xff\xfe").decode()
 class Tour:
     """One pass over all routes. `prefix` keeps the names of different passes apart."""
 
-    def __init__(self, cluster: ObservedCluster, client: HttpClient, prefix: str) -> None:
-        self.settle = cluster.settle
+    def __init__(self, observer: Observer, client: HttpClient, prefix: str) -> None:
+        self.settle = observer.cluster.settle
         self.call = client.call
         self.prefix = prefix
         self.ids = map(str, itertools.count(1))
@@ -160,7 +160,7 @@ def tour_errors(client: HttpClient, local: str, remote: str) -> None:
         stream.receive("sync")
 
 
-def tour_notifications(cluster: ObservedCluster, client: HttpClient, local: str,
+def tour_notifications(observer: Observer, client: HttpClient, local: str,
                        remote: str) -> None:
     device = {"user": local, "device": 2}
     token = client.call("sync", "POST /v1/sync", device)["snapshot"]
@@ -170,7 +170,7 @@ def tour_notifications(cluster: ObservedCluster, client: HttpClient, local: str,
             stream.send({"subscribe": subscription})
             stream.receive("notification")
 
-    cluster.settle()
+    observer.cluster.settle()
     token = client.call("sync", "POST /v1/sync", device)["snapshot"]
     with Stream(client.address, client.facts) as old, Stream(client.address, client.facts) as new:
         old.send({"subscribe": {**device, "snapshot": token}})
@@ -180,17 +180,18 @@ def tour_notifications(cluster: ObservedCluster, client: HttpClient, local: str,
         old.receive("notification")
 
 
-def tour(cluster: ObservedCluster) -> None:
+def tour(observer: Observer, routes: type[Tour]) -> None:
     """Needs a running cluster of the regions sh and hk."""
+    cluster = observer.cluster
     address = cluster.region("sh")["api"]
-    client = HttpClient(address, cluster.facts["http"])
-    over_http = Tour(cluster, client, "http-")
+    client = HttpClient(address, observer.facts["http"])
+    over_http = routes(observer, client, "http-")
     over_http.all_routes()
-    Tour(cluster, StreamClient(address, client.facts), "stream-").all_routes()
+    routes(observer, StreamClient(address, client.facts), "stream-").all_routes()
     remote = client.call("create", "POST /v1/accounts", {
         "kind": "user", "name": "remote", "home": "hk", "handle": "remote",
         "client_message_id": "1"})["account"]["uin"]
     client.call("sync", "POST /v1/sync", {"user": remote})
     cluster.settle()
     tour_errors(client, over_http.alice, remote)
-    tour_notifications(cluster, client, over_http.alice, remote)
+    tour_notifications(observer, client, over_http.alice, remote)

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator, Set
 
-from harness import program, run
+from programs import program, run
 
 # CLI11 indents an entry by two spaces. The description follows after at least two more.
 ENTRY = re.compile(r"^  (\S.*?)(?:  .*)?$")

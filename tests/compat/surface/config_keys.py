@@ -1,4 +1,4 @@
-"""Observes the keys of cluster.toml by having homeportd parse the files in 9b9a805/config.
+"""Observes the keys of cluster.toml by having homeportd parse the files in RELEASE/config.
 
 Between them, the files set every key of the release to its smallest and to its largest value.
 """
@@ -8,7 +8,7 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
-from harness import RELEASE, program, scratch_directory
+from programs import program, scratch_directory
 
 ABSENT_REGION = "absent"
 
@@ -51,7 +51,7 @@ def facts_of(sample: Path, scratch: Path) -> Iterator[str]:
             yield f"{key}: is optional"
 
 
-def observe(samples: Path = RELEASE / "config") -> set[str]:
+def observe(samples: Path) -> set[str]:
     with scratch_directory() as root:
         return {fact for sample in samples.glob("*.toml")
                 for fact in facts_of(sample, root / "cluster.toml")}

@@ -1,20 +1,8 @@
 """Observes the names, types and label names of the metrics that a process serves."""
 
-import http.client
 import re
 
-
-def get(address: str, path: str) -> tuple[int, str]:
-    """Returns the status and the body of a GET request. The status is 0 if nothing listens."""
-    connection = http.client.HTTPConnection(address, timeout=60)
-    try:
-        connection.request("GET", path)
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-    except ConnectionError:
-        return 0, ""
-    finally:
-        connection.close()
+from harness import Cluster
 
 
 def facts_in(role: str, page: str) -> set[str]:
@@ -31,10 +19,13 @@ def facts_in(role: str, page: str) -> set[str]:
     return facts
 
 
-def observe(role: str, address: str) -> set[str]:
+def observe(cluster: Cluster, role: str, address: str) -> set[str]:
     """Returns the facts of the monitoring endpoint of a process with this role."""
-    facts = facts_in(role, get(address, "/metrics")[1])
+    facts = set()
     for path in ("/metrics", "/healthz", "/readyz"):
-        if get(address, path)[0] == 200:
+        status, page = cluster.fetch(address, path)
+        if status == 200:
             facts.add(f"{role}: GET {path} succeeds")
+            if path == "/metrics":
+                facts |= facts_in(role, page)
     return facts
