@@ -24,7 +24,7 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "e2e"))
 
-from chat_cluster import ChatCluster  # type: ignore[import]  # noqa: E402
+from harness import Cluster  # type: ignore[import]  # noqa: E402
 
 BASELINE_MESSAGES = 1000
 PEERS = 60
@@ -74,7 +74,7 @@ class Inbox:
     def read_ms(self, view: str, reads: int) -> list[float]:
         """Returns the times of consecutive reads of the view's first page."""
         times = []
-        connection = http.client.HTTPConnection(self.cluster.daemon("sh")["api"], timeout=60)
+        connection = http.client.HTTPConnection(self.cluster.region("sh")["api"], timeout=60)
         with contextlib.closing(connection):
             connection.request("GET", "/v1/hello")
             connection.getresponse().read()
@@ -120,7 +120,9 @@ def main() -> None:
     with contextlib.ExitStack() as clusters:
         inboxes, first = [], []
         for messages in (BASELINE_MESSAGES, options.messages):
-            inbox = Inbox(clusters.enter_context(ChatCluster(regions="sh", keep_history=True)))
+            inbox = Inbox(clusters.enter_context(Cluster(
+                "sh", nodes=0, secure=False, processes=False, on_disk=True, api_rate=0,
+                keep_history=True)))
             inbox.fill(messages)
             first.append(inbox.read_ms("conversations", 1))
             inbox.cluster.settle()

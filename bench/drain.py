@@ -11,7 +11,7 @@ import sys
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "tests", "e2e"))
 
-import cluster as c  # noqa: E402
+import harness as c  # noqa: E402
 
 SECONDS = 10
 
@@ -27,7 +27,7 @@ def moved(cluster):
 def main():
     users = int(sys.argv[1]) if len(sys.argv) > 1 else 10000
     rate = ["--rate", sys.argv[2]] if len(sys.argv) > 2 else []
-    with c.Cluster() as cluster:
+    with c.Cluster("sh,hk,ca", nodes=0, secure=False, shards=8, on_disk=True) as cluster:
         # Leaves them at home in sh.
         cluster.json("bench", "migrations", "--users", users, "--from", "ca", "--to", "sh", timeout=600)
         messages_per_s(cluster)  # warms up

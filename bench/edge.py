@@ -21,15 +21,14 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "e2e"))
 
-from chat_cluster import ChatCluster, Client, Stream  # type: ignore[import]  # noqa: E402
+from harness import Cluster, Client, Stream, free_ports  # type: ignore[import]  # noqa: E402
 from edge_test import Edge  # type: ignore[import]  # noqa: E402
-from etcd_members import free_ports  # type: ignore[import]  # noqa: E402
 
 
 def start_paths(cluster: Any, edge_ms: int, home_ms: int) -> dict[str, str]:
     """Starts the WAN emulator and the edge. Returns the address at which each path begins."""
     control, edge, to_edge, to_home, uplink = (f"127.0.0.1:{port}" for port in free_ports(5))
-    home = cluster.daemon("sh")
+    home = cluster.region("sh")
     gateway = home["gateway"].removeprefix("tcp://")
     text = f'control = "{control}"\n'
     for near, far, delay, listen, target in (("client", "edge", edge_ms, to_edge, edge),
@@ -51,7 +50,7 @@ def first_message_ms(cluster: Any, kind: Any, address: str, recipient: Any) -> f
     user = cluster.client().user("user")
     token = cluster.token(user.name)
     began = time.perf_counter()
-    client = kind(address, cluster.tls, token, retried=())
+    client = kind(address, cluster.tls(), token, retried=())
     client.send(user, "hello", to=recipient)
     elapsed = time.perf_counter() - began
     if kind is Stream:
@@ -66,7 +65,7 @@ def main() -> None:
     parser.add_argument("--edge-ms", type=int, default=5)
     parser.add_argument("--home-ms", type=int, default=100)
     options = parser.parse_args()
-    with ChatCluster("--secure", regions="sh") as cluster:
+    with Cluster("sh", nodes=0, processes=False, on_disk=True, api_rate=0) as cluster:
         paths = start_paths(cluster, options.edge_ms, options.home_ms)
         recipient = cluster.client().user("recipient")
         for name, kind in (("HTTP", Client), ("WebSocket", Stream)):

@@ -13,9 +13,8 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "tests", "e2e"))
 
-import api  # noqa: E402
-import api_cluster  # noqa: E402
-import cluster as c  # noqa: E402
+from harness import api  # noqa: E402
+import harness as c  # noqa: E402
 
 GIVE_UP_SECONDS = 60
 
@@ -42,13 +41,13 @@ class Sender(threading.Thread):
 
 
 def run():
-    with c.Cluster(options=("--no-restart",)) as cluster:
+    with c.Cluster("sh,hk,ca", nodes=0, secure=False, shards=8, on_disk=True, restart=False) as cluster:
         cluster.run("user", "create", "alice", "--home", "sh")
         cluster.run("user", "create", "bob", "--home", "ca")
         alice, bob = (cluster.json("user", "show", name)["uin"] for name in ("alice", "bob"))
         c.wait_for("all is replicated", cluster.equal)
         cluster.kill_region("sh")
-        sender = Sender(api_cluster.of(cluster, "api", "hk"), alice, bob)
+        sender = Sender(cluster.address("hk"), alice, bob)
         time.sleep(1)
         begun = time.monotonic()
         cluster.run("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")

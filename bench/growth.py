@@ -20,7 +20,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "tests", "e2e"))
 
-import cluster as c  # noqa: E402
+import harness as c  # noqa: E402
 
 ROUND_SECONDS_MAX = 20
 RATE_TURNS = 5
@@ -80,7 +80,7 @@ def rest(cluster):
 def compare(grown, regions):
     """Medians of the turns: for the latency, then the rate, that of the new cluster, of the grown one, and the ratio."""
     figures = []
-    with c.Cluster(regions=regions) as new:
+    with c.Cluster(regions, nodes=0, secure=False, shards=8, on_disk=True) as new:
         bench(new, 1, "--rate", FEW)
         for options, figure, count in ((NOTIFIED, "notified_p50_us", LATENCY_TURNS),
                                        (FULL_SPEED, "messages_per_s", RATE_TURNS)):
@@ -99,7 +99,7 @@ def main():
     messages = int(sys.argv[1]) if len(sys.argv) > 1 else 10_000_000
     regions = sys.argv[2] if len(sys.argv) > 2 else "sh"
     at_rest = []
-    with c.Cluster(regions=regions) as cluster:
+    with c.Cluster(regions, nodes=0, secure=False, shards=8, on_disk=True) as cluster:
         print("STORED BEFORE  MESSAGES/S  CLIENTS' US A MESSAGE  COMPACTION, OF THE DAEMON'S TIME")
         stored = 0
         goal = 10 * FEW

@@ -12,10 +12,9 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "tests", "e2e"))
 
-import api  # noqa: E402
-import api_cluster  # noqa: E402
-import cluster as c  # noqa: E402
-import zmtp  # noqa: E402
+from harness import api  # noqa: E402
+import harness as c  # noqa: E402
+from harness import zmtp  # noqa: E402
 
 
 def resident_kib(pid):
@@ -36,7 +35,7 @@ def at_rest(pid):
 
 def held(cluster):
     import urllib.request
-    text = urllib.request.urlopen(f"http://{api_cluster.http_of(cluster, 'sh')}/metrics", timeout=30).read().decode()
+    text = urllib.request.urlopen(f"http://{cluster.region('sh')['http']}/metrics", timeout=30).read().decode()
     return sum(float(line.rsplit(" ", 1)[1]) for line in text.splitlines() if line.startswith("homeport_region_long_polls{"))
 
 
@@ -58,14 +57,14 @@ def grow(cluster, pid, count, what, connect):
 
 def main():
     count = int(sys.argv[1]) if len(sys.argv) > 1 else 5000
-    with api_cluster.start(api_rate=0) as (cluster, urls):
-        user = api.create(urls["sh"], "user", "alice")
-        snapshot = api.Api(urls["sh"]).must("POST", "/v1/sync", {"user": user})["snapshot"]
+    with c.Cluster("sh,hk,ca", nodes=0, secure=False, shards=8, on_disk=True, processes=False, api_rate=0) as cluster:
+        user = cluster.create("alice", "sh")
+        snapshot = api.Api(cluster.address("sh")).must("POST", "/v1/sync", {"user": user})["snapshot"]
         pid = cluster.find("all", "sh")["pid"]
-        endpoint = api_cluster.zmq_of(cluster, "sh")
+        endpoint = cluster.region("sh")["gateway"]
 
         def stream():
-            socket = api.WebSocket(urls["sh"])
+            socket = api.WebSocket(cluster.address("sh"))
             socket.send({"subscribe": {"user": user, "snapshot": snapshot}})
             return socket
         request = zmtp.message(await_news(user, snapshot))

@@ -21,8 +21,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "e2e"))
 
-import cluster as c  # type: ignore[import]  # noqa: E402
-from secure_cluster import SecureCluster  # type: ignore[import]  # noqa: E402
+import harness as c  # type: ignore[import]  # noqa: E402
 
 ROUNDS = 5
 CLIENTS = 10_000
@@ -104,7 +103,7 @@ def crowd() -> None:
     def without_limits(text: str) -> str:
         return "api_rate = 0\n" + text.replace("[auth]\n", "[auth]\nuser_rate = 0\n")
 
-    with SecureCluster(regions="sh", edit=without_limits) as cluster:
+    with c.Cluster("sh", nodes=0, processes=False, on_disk=True, edit=without_limits) as cluster:
         alice, bob, idle = (cluster.create(name, "sh") for name in ("alice", "bob", "idle"))
         sender = cluster.api("sh", cluster.token("alice"))
         sent = 0

@@ -5,7 +5,7 @@ import re
 import shutil
 import subprocess
 
-import cluster as c
+import harness as c
 
 try:
     import yaml

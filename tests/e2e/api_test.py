@@ -4,17 +4,12 @@ import json
 import os
 import random
 import re
-import signal
 import socket
 import struct
-import subprocess
 import threading
-import urllib.request
 
-from harness import api
-import api_cluster
-import cluster as c
-from harness import zmtp
+import harness as c
+from harness import api, zmtp
 
 
 def send(gateway, sender, number, text, **to):
@@ -32,11 +27,11 @@ def drain(gateway, user, snapshot="", **args):
 
 
 def short_connections(cluster, urls):
-    sh = api.Api(urls["sh"])
+    sh = cluster.api("sh")
     hello = sh.must("GET", "/v1/hello")
     c.check(hello["region"] == "sh" and len(hello["regions"]) == 3, hello)
     c.check({r["region"]: r["api"] for r in hello["regions"]} == urls, f"{hello} names all gateways")
-    alice, bob = api.create(urls["sh"], "user", "alice"), api.create(urls["hk"], "user", "bob é")
+    alice, bob = api.create(cluster.api("sh"), "user", "alice"), api.create(cluster.api("hk"), "user", "bob é")
     found = c.wait_for("sh knows bob", lambda: sh.must("GET", "/v1/names/user/bob%20%C3%A9")["account"])
     c.check(found["uin"] == bob and found["home"] == "hk" and found["name"] == "bob é", found)
     c.check(sh.must("GET", f"/v1/accounts/{alice}")["account"]["name"] == "alice", "by uin")
@@ -44,11 +39,11 @@ def short_connections(cluster, urls):
 
     first = send(sh, alice, 1, "hello", to=bob)
     c.check(send(sh, alice, 1, "hello", to=bob) == first, "the same again is the same message")
-    status, problem = api.Api(urls["ca"], forward=False).post("/v1/send", {"from": alice, "client_message_id": "2", "to": bob, "text": "x"})
+    status, problem = cluster.api("ca", forward=False).post("/v1/send", {"from": alice, "client_message_id": "2", "to": bob, "text": "x"})
     c.check(status == 421 and problem["title"] == "MOVED" and problem["home"]["api"] == urls["sh"], problem)
-    home = api.Api(problem["home"]["api"])
+    home = cluster.api(problem["home"]["api"])
     home.must("POST", "/v1/send", {"from": alice, "client_message_id": "2", "to": bob, "base64": "/wA="})
-    hk = api.Api(urls["hk"])
+    hk = cluster.api("hk")
     page = hk.must("POST", "/v1/sync", {"user": bob, "wait_ms": 20000})
     messages, snapshot = page["messages"], page["snapshot"]
     while len(messages) < 2:
@@ -58,8 +53,8 @@ def short_connections(cluster, urls):
     c.check(messages[0]["sender"] == alice and messages[0]["sender_name"] == "alice", messages)
     c.check(messages[0]["group"] is None and messages[0]["id"] == first["id"], messages)
 
-    group = api.create(urls["ca"], "group", "club")
-    ca = api.Api(urls["ca"])
+    group = api.create(cluster.api("ca"), "group", "club")
+    ca = cluster.api("ca")
     for user in (alice, bob):
         c.check(ca.must("POST", f"/v1/groups/{group}/join", {"user": user}) == {"changed": True}, "joined")
     c.check(set(ca.must("GET", f"/v1/groups/{group}/members")["members"]) == {alice, bob}, "two members")
@@ -74,53 +69,49 @@ def short_connections(cluster, urls):
     return alice, bob
 
 
-def at_any_gateway(cluster, urls):
+def at_any_gateway(cluster):
     """A client that only ever asks sh, wherever its user lives."""
-    sh = api.Api(urls["sh"])
-    rover = api.create(urls["hk"], "user", "rover")
+    sh = cluster.api("sh")
+    rover = api.create(cluster.api("hk"), "user", "rover")
     first = send(sh, rover, 1, "at first", to=rover)
     c.check(sh.headers["Homeport-Home"] == "hk", sh.headers)
-    c.check(send(api.Api(urls["hk"]), rover, 1, "at first", to=rover) == first, "the same message as at its home")
+    c.check(send(cluster.api("hk"), rover, 1, "at first", to=rover) == first, "the same message as at its home")
     for number, home in enumerate(["ca", "sh", "hk"], 2):
         cluster.run("user", "migrate", "rover", "--to", home)
         send(sh, rover, number, home, to=rover)
         c.check(sh.headers["Homeport-Home"] == (None if home == "sh" else home), sh.headers)
     c.wait_for("all has come", lambda: sorted(m["text"] for m in drain(sh, rover)[0]) == ["at first", "ca", "hk", "sh"])
     wait = {"user": rover, "snapshot": drain(sh, rover)[1], "wait_ms": 20000}
-    sh.connection.request("POST", "/v1/sync", json.dumps(wait))
-    send(api.Api(urls["ca"]), rover, 5, "awaited", to=rover)
+    sh.connection.request("POST", "/v1/sync", json.dumps(wait), sh.always)
+    send(cluster.api("ca"), rover, 5, "awaited", to=rover)
     page = json.load(sh.connection.getresponse())
     c.check([m["text"] for m in page["messages"]] == ["awaited"], page)
     c.check(metric(cluster, "forwarded_total") >= 5, "what is passed on is counted")
 
 
-def home_out_of_reach(cluster, urls, bob):
-    sh = api.Api(urls["sh"])
-    pid = next(p["pid"] for p in cluster.processes() if p.get("region") == "hk")
-    os.kill(pid, signal.SIGSTOP)
-    try:
+def home_out_of_reach(cluster, bob):
+    sh = cluster.api("sh")
+    with c.paused(*cluster.pids("hk")):
         c.wait_for("sh says where bob lives", lambda: sh.post("/v1/sync", {"user": bob})[0] == 421)
-    finally:
-        os.kill(pid, signal.SIGCONT)
     c.wait_for("sh serves bob again", lambda: sh.post("/v1/sync", {"user": bob})[0] == 200)
 
 
-def stream(urls, alice, bob):
-    sh = api.Api(urls["sh"])
-    c.check([api.register(urls["hk"], bob, install) for install in (7, 8, 9, 7)] == [1, 2, 3, 1], "three devices")
-    hk = api.Api(urls["hk"])
+def stream(cluster, urls, alice, bob):
+    sh = cluster.api("sh")
+    c.check([api.register(cluster.api("hk"), bob, install) for install in (7, 8, 9, 7)] == [1, 2, 3, 1], "three devices")
+    hk = cluster.api("hk")
     c.check(hk.must("DELETE", f"/v1/users/{bob}/devices/3") == {"changed": True}, "one is lost")
     page = hk.must("POST", "/v1/sync", {"user": bob})
     c.check([d["device"] for d in page["devices"]] == [1, 2] and page["account"]["uin"] == bob, page)
-    _, snapshot = drain(api.Api(urls["hk"]), bob, device=1)
+    _, snapshot = drain(cluster.api("hk"), bob, device=1)
     # At the wrong region it is told where to go.
-    lost = api.WebSocket(urls["ca"])
+    lost = cluster.websocket("ca")
     lost.send({"subscribe": {"user": bob, "device": 1, "snapshot": snapshot}})
     moved = lost.receive()["moved"]
     c.check(moved["region"] == "hk" and moved["api"] == urls["hk"], moved)
     lost.close()
 
-    live = api.WebSocket(moved["api"])
+    live = cluster.websocket(moved["api"])
     live.send({"subscribe": {"user": bob, "device": 1, "snapshot": snapshot}})
     for number in range(10, 15):
         send(sh, alice, number, f"live {number}", to=bob)
@@ -156,9 +147,9 @@ def stream(urls, alice, bob):
             == "sh", "requests on a stream are sent home too")
 
     # A second stream of the device takes over; another device does not.
-    other = api.WebSocket(urls["hk"])
-    other.send({"subscribe": {"user": bob, "device": 2, "snapshot": drain(api.Api(urls["hk"]), bob, device=2)[1]}})
-    second = api.WebSocket(urls["hk"])
+    other = cluster.websocket("hk")
+    other.send({"subscribe": {"user": bob, "device": 2, "snapshot": drain(cluster.api("hk"), bob, device=2)[1]}})
+    second = cluster.websocket("hk")
     second.send({"subscribe": {"user": bob, "device": 1, "snapshot": snapshot}})
     c.check(live.receive() == {"replaced": {"user": bob, "device": 1}}, "replaced")
     send(sh, alice, 20, "for two", to=bob)
@@ -172,12 +163,12 @@ def stream(urls, alice, bob):
         o["peer_delivered"] for o in sh.must("POST", "/v1/sync", {"user": alice})["conversations"]])
     for one in (live, second, other):
         one.close()
-    status, news = api.Api(urls["hk"]).post("/v1/news", {"user": bob, "device": 2, "snapshot": ""})
+    status, news = cluster.api("hk").post("/v1/news", {"user": bob, "device": 2, "snapshot": ""})
     c.check(status == 200 and news["news"], news)
 
 
-def changes(urls, alice, bob):
-    sh, hk = api.Api(urls["sh"]), api.Api(urls["hk"])
+def changes(cluster, alice, bob):
+    sh, hk = cluster.api("sh"), cluster.api("hk")
     done = {"changed": True}
     c.check(sh.must("POST", f"/v1/users/{alice}/profile", {"profile": [{"name": "city", "value": "Kiel"}]}) == done, "set")
     profile = sh.must("GET", f"/v1/accounts/{alice}")["account"]["profile"]
@@ -228,7 +219,7 @@ def changes(urls, alice, bob):
     c.check((made["name"], made["home"]) == ("dora", "hk"), made)
     c.check([one["name"] for one in hk.must("GET", f"/v1/accounts/{made['uin']}/handles?latest=true")["names"]] == ["Dorothea"],
             "with its name")
-    again = api.Api(urls["ca"]).must("POST", "/v1/accounts", dora)["account"]
+    again = cluster.api("ca").must("POST", "/v1/accounts", dora)["account"]
     c.check(again["uin"] == made["uin"], "asked again it is the same account")
     eva = {"kind": "user", "name": "eva", "client_message_id": "4712"}
     first, again = (front.must("POST", "/v1/accounts", eva)["account"] for front in (sh, hk))
@@ -252,7 +243,7 @@ def changes(urls, alice, bob):
     c.check(sh.must("PUT", table + "/k", first) == done, "the first answer")
     page = sh.must("POST", table, {"snapshot": page["snapshot"]})
     c.check([(r["key"], r["value"]) for r in page["records"]] == [("k", "of the desk")], page)
-    live = api.WebSocket(urls["sh"])
+    live = cluster.websocket("sh")
     at = sh.must("POST", "/v1/sync", {"user": alice})
     while at["more"]:
         at = sh.must("POST", "/v1/sync", {"user": alice, "snapshot": at["snapshot"]})
@@ -274,8 +265,8 @@ def changes(urls, alice, bob):
     c.check(sh.must("POST", "/v1/recall", {"from": alice, "client_message_id": "900"}) == {"changed": False}, "once")
 
 
-def problems(urls, alice, bob):
-    sh = api.Api(urls["sh"])
+def problems(cluster, alice, bob):
+    sh = cluster.api("sh")
 
     def refused(method, path, body, http_status, title, word=""):
         status, problem = sh.request(method, path, body)
@@ -303,17 +294,17 @@ def problems(urls, alice, bob):
     refused("POST", "/v1/accounts", {"uin": uin, "kind": "user", "name": "a\tb"}, 400, "BAD_REQUEST")
 
 
-def pages_of_other_sites(urls):
+def pages_of_other_sites(cluster):
     for headers, allowed in (({}, True), ({"Origin": "http://chat.example"}, True),
                              ({"Origin": "http://evil.example"}, False), ({"Origin": "null"}, False)):
-        gateway = api.Api(urls["sh"])
+        gateway = cluster.api("sh")
         status, _ = gateway.request("GET", "/v1/hello", headers=headers)
         c.check(status == (200 if allowed else 403), f"{headers}: {status}")
         told = gateway.headers["Access-Control-Allow-Origin"]
         c.check(told == (headers.get("Origin") if allowed else None), f"{headers}: told {told}")
         text = "".join(f"{k}: {v}\r\n" for k, v in headers.items())
-        c.check(api.WebSocket(urls["sh"], headers=text).status == (101 if allowed else 403), headers)
-    gateway = api.Api(urls["sh"])
+        c.check(api.WebSocket(cluster.address("sh"), headers=text, tls=cluster.tls()).status == (101 if allowed else 403), headers)
+    gateway = cluster.api("sh")
     status, _ = gateway.request("OPTIONS", "/v1/send", headers={"Origin": "http://chat.example",
                                                                 "Access-Control-Request-Method": "POST"})
     allowed = set(gateway.headers["Access-Control-Allow-Methods"].split(", "))
@@ -501,84 +492,74 @@ def fast_client(urls):
     c.check(api.Api(urls["sh"]).get("/v1/hello")[0] == 200, "others are served")
 
 
-def metric(cluster, name, region="sh"):
-    address = api_cluster.http_of(cluster, region)
-    text = urllib.request.urlopen(f"http://{address}/metrics", timeout=10).read().decode()
-    return sum(float(line.rsplit(" ", 1)[1]) for line in text.splitlines() if line.startswith("homeport_api_" + name))
+def metric(cluster, name):
+    return cluster.metric("sh", "homeport_api_" + name)
 
 
-def region_restarts(cluster, urls, alice, bob):
+def region_restarts(cluster, alice, bob):
     """A stream at one region outlives another's daemon, and its messages arrive."""
-    _, snapshot = drain(api.Api(urls["hk"]), bob, device=1)
-    live = api.WebSocket(urls["hk"])
+    _, snapshot = drain(cluster.api("hk"), bob, device=1)
+    live = cluster.websocket("hk")
     live.send({"subscribe": {"user": bob, "device": 1, "snapshot": snapshot}})
-    pid = cluster.kill("all", "sh")
-    cluster.restarted("all", "sh", None, pid)
-    c.wait_for("sh serves again", lambda: served(urls["sh"]))
-    c.wait_for("alice sends", lambda: api.Api(urls["sh"]).post("/v1/send", {
+    cluster.crash("sh")
+    c.wait_for("sh serves again", lambda: cluster.fetch(cluster.address("sh"), "/v1/hello")[0] == 200)
+    c.wait_for("alice sends", lambda: cluster.api("sh").post("/v1/send", {
         "from": alice, "client_message_id": "77", "to": bob, "text": "again"})[0] == 200)
     c.check("news" in live.receive(), "news after the restart")
     live.close()
 
 
-def served(url):
-    try:
-        return api.Api(url).get("/v1/hello")[0] == 200
-    except OSError:
-        return False
-
-
-def refusals():
+def refusals(cluster):
     """What is well-formed and not allowed, in a cluster in which every recall is too late."""
-    with api_cluster.start(recall_seconds=0) as (_, urls):
-        sh = api.Api(urls["sh"])
-        ann, ben = (sh.must("POST", "/v1/accounts", {"kind": "user", "name": name})["account"]["uin"] for name in ("ann", "ben"))
+    sh = cluster.api("sh")
+    ann, ben = (sh.must("POST", "/v1/accounts", {"kind": "user", "name": name})["account"]["uin"] for name in ("ann", "ben"))
 
-        def refused(path, body, why):
-            status, problem = sh.post(path, body)
-            c.check((status, problem.get("title")) == (403, "REFUSED") and why in problem["detail"], problem)
+    def refused(path, body, why):
+        status, problem = sh.post(path, body)
+        c.check((status, problem.get("title")) == (403, "REFUSED") and why in problem["detail"], problem)
 
-        sh.must("POST", "/v1/send", {"from": ann, "client_message_id": "1", "to": ben, "text": "hi"})
-        sh.must("POST", f"/v1/users/{ben}/contacts/{ann}/block", {})
-        refused("/v1/send", {"from": ann, "client_message_id": "2", "to": ben, "text": "hi"}, "blocks")
-        group = sh.must("POST", "/v1/uins")["uin"]
-        sh.must("POST", "/v1/groups", {"uin": group, "name": "private", "owner": ben})
-        refused("/v1/send", {"from": ann, "client_message_id": "3", "group": group, "text": "hi"}, "only members")
-        refused("/v1/recall", {"from": ann, "client_message_id": "1"}, "within 0 s")
-
-
-def as_documented(answers):
-    """By Debian's Python, which has Debian's modules."""
-    script = os.path.join(os.path.dirname(__file__), "openapi_check.py")
-    checked = subprocess.run(["/usr/bin/python3", script], input=json.dumps(answers).encode(), timeout=120)
-    c.check(checked.returncode == 0, "all answers are as docs/openapi.yaml says")
+    sh.must("POST", "/v1/send", {"from": ann, "client_message_id": "1", "to": ben, "text": "hi"})
+    sh.must("POST", f"/v1/users/{ben}/contacts/{ann}/block", {})
+    refused("/v1/send", {"from": ann, "client_message_id": "2", "to": ben, "text": "hi"}, "blocks")
+    group = sh.must("POST", "/v1/uins")["uin"]
+    sh.must("POST", "/v1/groups", {"uin": group, "name": "private", "owner": ben})
+    refused("/v1/send", {"from": ann, "client_message_id": "3", "group": group, "text": "hi"}, "only members")
+    refused("/v1/recall", {"from": ann, "client_message_id": "1"}, "within 0 s")
 
 
-def main():
-    api.Api.answers = []
-    with api_cluster.start(api_origins="http://chat.example, https://other.example") as (cluster, urls):
-        before = {p["pid"] for p in cluster.processes()}
+def routes():
+    with c.Cluster("sh,hk,ca", api_origins="http://chat.example, https://other.example") as cluster:
+        urls = {region: cluster.urls(region)[0] for region in ("sh", "hk", "ca")}
+        before = cluster.processes()
         alice, bob = short_connections(cluster, urls)
-        at_any_gateway(cluster, urls)
-        home_out_of_reach(cluster, urls, bob)
-        stream(urls, alice, bob)
-        problems(urls, alice, bob)
-        changes(urls, alice, bob)
-        pages_of_other_sites(urls)
+        at_any_gateway(cluster)
+        stream(cluster, urls, alice, bob)
+        problems(cluster, alice, bob)
+        changes(cluster, alice, bob)
+        pages_of_other_sites(cluster)
+        home_out_of_reach(cluster, bob)
+        c.same(cluster.processes(), before, "a process died of its clients")
+        region_restarts(cluster, alice, bob)
+        cluster.settle()
+
+
+def raw_sockets():
+    """These clients write bytes straight to TCP and close half a connection, so there is no TLS."""
+    with c.Cluster("sh", secure=False, shards=1, recall_seconds=0) as cluster:
+        urls, alice = {"sh": cluster.urls()[0]}, cluster.create("alice", "sh")
+        before = cluster.processes()
+        refusals(cluster)
         waits_to_continue(urls, alice)
         malformed_http(urls, 1)
         malformed_streams(urls, 2)
         slow_reader(cluster, urls, alice)
         deaf_reader_hangs_up(cluster, urls, alice)
         fast_client(urls)
-        c.check({p["pid"] for p in cluster.processes()} == before, "a process died of its clients")
+        c.same(cluster.processes(), before, "a process died of its clients")
         c.wait_for("all streams are gone", lambda: metric(cluster, "streams") == 0)
         c.check(metric(cluster, "malformed_total") > 100, "what is no HTTP is counted")
         c.check(metric(cluster, "limited_total") >= 2, "fast clients are counted")
-        region_restarts(cluster, urls, alice, bob)
-        cluster.run("verify", timeout=120)
-    refusals()
-    as_documented(api.Api.answers)
 
 
-main()
+api.Api.answers = []
+c.main(alone=(routes, raw_sockets))

@@ -13,15 +13,10 @@ import subprocess
 import sys
 import time
 
-import cluster as c
-from node_cluster import NodeCluster, Traffic
-from secure_cluster import SecureCluster, run_stories
+import harness as c
+from harness import Traffic, run_stories
 
 BAD_REQUEST, UNAVAILABLE, CORRUPT, RESYNC, REFUSED = 18, 19, 20, 22, 23
-
-
-def small(regions="sh,hk"):
-    return c.Cluster(processes=False, regions=regions, options=("--shards", 2))
 
 
 def backups_of(cluster):
@@ -31,10 +26,6 @@ def backups_of(cluster):
 def files_in(directory):
     return {path: hashlib.sha256(path.read_bytes()).digest()
             for path in directory.rglob("*") if path.is_file()}
-
-
-def texts(cluster, user):
-    return [body.decode() for _, body in cluster.inbox(user)[0]]
 
 
 def send(cluster, text, sender="alice", to="bob"):
@@ -48,7 +39,7 @@ def add_users(cluster):
 
 @contextlib.contextmanager
 def restored(directory, *options):
-    with c.Cluster(up=False) as cluster:
+    with c.Cluster(create=False) as cluster:
         cluster.report = cluster.json("backup", "restore", "--from", directory, *options)
         cluster.run("up", "--detach")
         yield cluster
@@ -64,11 +55,11 @@ def archiving(cluster):
     finally:
         process.terminate()
         code = process.wait(60)
-    c.check(code == 0, pathlib.Path(cluster.root, "backup.err").read_text())
+    c.check(code == 0, process.said())
 
 
 def whole_cluster():
-    with small() as original:
+    with c.Cluster() as original:
         issued = add_users(original)
         original.run("group", "create", "team", "--home", "hk")
         for user in ("alice", "bob"):
@@ -80,7 +71,7 @@ def whole_cluster():
         c.check(first["missing_entries"] == 0 and not first["unreachable"], first)
         issued.append(send(original, "lost"))
         issued.append(original.json("user", "create", "late", "--home", "sh")["uin"])
-        c.wait_for("bob has all", lambda: len(texts(original, "bob")) == 3)
+        c.wait_for("bob has all", lambda: len(original.texts("bob")) == 3)
         token = original.inbox("bob")[1]["snapshot"]
         with open(f"{original.data}/cluster.toml") as file:
             secret = next(line for line in file if line.startswith("secret")).split('"')[1]
@@ -89,7 +80,7 @@ def whole_cluster():
 
         with restored(backups_of(original)) as copy:
             c.check(copy.report["cluster"] != copy.report["restored_from"], copy.report)
-            c.wait_for("the messages", lambda: sorted(texts(copy, "bob")) == ["kept", "to all"])
+            c.wait_for("the messages", lambda: sorted(copy.texts("bob")) == ["kept", "to all"])
             copy.refused(RESYNC, "restored from a backup", "sync", "bob", "--snapshot", token)
             copy.refused(BAD_REQUEST, "no user", "user", "show", "late")
             copy.refused(16, "TAKEN", "user", "create", "alice", "--home", "hk")
@@ -97,17 +88,17 @@ def whole_cluster():
             fresh = [send(copy, "new"), copy.json("user", "create", "late", "--home", "sh")["uin"]]
             c.check(min(map(int, fresh)) > max(map(int, issued)), (fresh, issued))
             copy.run("send", "--from", "alice", "--group", "team", "again")
-            c.wait_for("new messages", lambda: {"new", "again"} <= set(texts(copy, "bob")))
+            c.wait_for("new messages", lambda: {"new", "again"} <= set(copy.texts("bob")))
             copy.run("user", "migrate", "alice", "--to", "hk")
             c.check(copy.json("verify")["equal"], "the regions are equal")
             copy.run("status", "--check")
             copy.refused(REFUSED, "holds backups of cluster",
                          "backup", "create", "--to", backups_of(original))
-        c.check("new" not in texts(original, "bob"), "the original is untouched")
+        c.check("new" not in original.texts("bob"), "the original is untouched")
 
 
 def damage():
-    with small("sh") as cluster, c.Cluster(up=False) as target:
+    with c.Cluster("sh") as cluster, c.Cluster(create=False) as target:
         directory = backups_of(cluster)
         cluster.run("user", "create", "alice", "--home", "sh")
         cluster.run("bench", "messages", "--seconds", 1, "--from", "sh", "--to", "sh")
@@ -128,7 +119,8 @@ def damage():
         third = cluster.json("backup", "create", "--to", directory)
         c.check(third["written_bytes"] < third["bytes"] / 10, (second, third))
         c.check(before.items() <= files_in(directory).items(), "no file has changed")
-        c.check(not list(pathlib.Path(cluster.data).glob("sh/snapshots/*")), "no checkpoint stays")
+        c.check(not list(pathlib.Path(cluster.data).glob("sh/**/snapshots/*")),
+                "no checkpoint stays")
 
         manifest = directory / f"backups/{third['id']}.json"
         needed = json.loads(manifest.read_text())["backup"]["files"]
@@ -160,21 +152,21 @@ def damage():
 
 
 def point_in_time():
-    with small() as original:
+    with c.Cluster() as original:
         add_users(original)
         with archiving(original):
             send(original, "one")
             original.run("user", "migrate", "alice", "--to", "hk")
             send(original, "two")
-            c.wait_for("delivery", lambda: len(texts(original, "bob")) == 2)
+            c.wait_for("delivery", lambda: len(original.texts("bob")) == 2)
             moment = datetime.datetime.now(datetime.timezone(datetime.timedelta(hours=8)))
             c.wait_for("a later time", lambda: time.time() > moment.timestamp() + 0.01)
             send(original, "three")
         with restored(backups_of(original), "--until", moment.isoformat()) as copy:
-            c.check(texts(copy, "bob") == ["one", "two"], texts(copy, "bob"))
+            c.check(copy.texts("bob") == ["one", "two"], copy.texts("bob"))
             c.check(copy.json("user", "show", "alice")["home"] == "hk", "the move is restored")
         with restored(backups_of(original)) as copy:
-            c.wait_for("the latest state", lambda: texts(copy, "bob") == ["one", "two", "three"])
+            c.wait_for("the latest state", lambda: copy.texts("bob") == ["one", "two", "three"])
         segments = sorted(backups_of(original).glob("streams/*/*.seg"))
         segments[0].unlink()
         original.refused(CORRUPT, "segment 1 is missing",
@@ -183,8 +175,7 @@ def point_in_time():
 
 def under_traffic():
     """Every message that was acknowledged before the backup is delivered once after the restore."""
-    with NodeCluster() as original:
-        original.up()
+    with c.Cluster() as original:
         with Traffic(original) as traffic:
             acknowledged = dict(traffic.sent)
             original.run("backup", "create", "--to", backups_of(original))
@@ -198,12 +189,12 @@ def under_traffic():
                 got = [int(body) for sender, body in inbox if sender == name.encode()]
                 c.check(len(got) >= count and got == list(range(1, len(got) + 1)), (count, got))
             send(copy, "new", "sender0", "receiver")
-            c.wait_for("a new message", lambda: "new" in texts(copy, "receiver"))
+            c.wait_for("a new message", lambda: "new" in copy.texts("receiver"))
 
 
 def across_failover():
     """The archive continues after a failover, and a restored cluster can be backed up in turn."""
-    with small("sh,hk,ca") as original:
+    with c.Cluster("sh,hk,ca") as original:
         add_users(original)
         with archiving(original):
             send(original, "before")
@@ -217,29 +208,29 @@ def across_failover():
         with restored(backups_of(original)) as copy:
             c.check([one["region"] for one in copy.json("status")["regions"]] == ["hk", "ca"],
                     "the failed region is not restored")
-            c.wait_for("both", lambda: texts(copy, "bob") == ["before", "after"])
-            copy.run("region", "add", "sh")
+            c.wait_for("both", lambda: copy.texts("bob") == ["before", "after"])
+            copy.run("region", "add", "sh", "--nodes", 3)
             copy.run("user", "migrate", "alice", "--to", "sh")
             send(copy, "restored")
             copy.run("backup", "create", "--to", backups_of(copy))
             copy.down()
             with restored(backups_of(copy)) as second:
                 send(second, "twice")
-                c.wait_for("all", lambda: texts(second, "bob")
+                c.wait_for("all", lambda: second.texts("bob")
                            == ["before", "after", "restored", "twice"])
                 c.check(second.json("verify")["equal"], "the regions are equal")
 
 
 def incomplete_archive():
     """The archive claims no time for which it lacks a region, and no move to an unknown one."""
-    with small() as original:
+    with c.Cluster() as original:
         add_users(original)
         directory = backups_of(original)
         with archiving(original):
             # Holding the directory's lock keeps the next backup from being taken.
             lock = os.open(directory, os.O_RDONLY)
             fcntl.flock(lock, fcntl.LOCK_EX)
-            original.run("region", "add", "eu")
+            original.run("region", "add", "eu", "--nodes", 3)
             original.run("user", "migrate", "alice", "--to", "eu")
             original.run("region", "kill", "hk")
             killed_at = datetime.datetime.now(datetime.timezone.utc)
@@ -253,7 +244,7 @@ def incomplete_archive():
 
 
 def secure():
-    with SecureCluster() as original:
+    with c.Cluster() as original:
         add_users(original)
         send(original, "private")
         directory = backups_of(original)
@@ -264,7 +255,7 @@ def secure():
         original.run("backup", "create", "--to", directory)
         old_token = original.token_file("old", original.token("bob"))
         with restored(directory) as copy:
-            c.wait_for("the message", lambda: texts(copy, "bob") == ["private"])
+            c.wait_for("the message", lambda: copy.texts("bob") == ["private"])
             copy.refused(24, "UNAUTHENTICATED", "sync", "bob", "--token-file", old_token)
             shutil.copy(original.certs / "admin.crt", copy.root)
             shutil.copy(original.certs / "admin.key", copy.root)

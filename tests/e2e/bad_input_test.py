@@ -6,9 +6,8 @@ import re
 import shutil
 import struct
 import subprocess
-import urllib.request
 
-import cluster as c
+import harness as c
 from harness import zmtp
 
 
@@ -26,50 +25,46 @@ def garbage(chance):
         yield tuple(chance.randbytes(8 * chance.randint(0, 40)) for _ in range(chance.randint(1, 3)))
 
 
-def send_garbage(endpoint, seed):
+def send_garbage(endpoint, tls, seed):
     chance = random.Random(seed)
     for bodies in garbage(chance):
         try:
-            sock = zmtp.dealer(endpoint)
+            sock = zmtp.dealer(endpoint, tls)
             sock.sendall(zmtp.message(*bodies))
             sock.close()
         except (ConnectionError, OSError):
             pass  # it may well hang up on us
-    sock = zmtp.dealer(endpoint)
+    sock = zmtp.dealer(endpoint, tls)
     for bodies in garbage(chance):  # all on one connection
         try:
             sock.sendall(zmtp.message(*bodies))
         except (ConnectionError, OSError):
-            sock = zmtp.dealer(endpoint)
+            sock = zmtp.dealer(endpoint, tls)
     sock.close()
     # An oversized frame, announced only, and bytes that are not even ZMTP.
-    sock = zmtp.dealer(endpoint)
+    sock = zmtp.dealer(endpoint, tls)
     sock.sendall(struct.pack(">BQ", 2, 1 << 40) + b"x" * 100)
     sock.close()
-    sock = zmtp.connect(endpoint)
+    sock = zmtp.connect(endpoint, tls)
     sock.sendall(chance.randbytes(5000))
     sock.close()
 
 
 def sockets_survive(cluster):
     before = {p["pid"] for p in cluster.processes()}
+    tls = cluster.tls(cluster.certs / "admin.crt")
     zmq, http = cluster.endpoints()
     c.check(len(zmq) >= 12, f"12 sockets in cluster.toml, found {zmq}")
     for i, endpoint in enumerate(zmq):
-        send_garbage(endpoint, seed=i)
+        send_garbage(endpoint, tls, seed=i)
     for address in http:
-        sock = zmtp.connect("tcp://" + address)
+        sock = zmtp.connect(address, tls)
         sock.sendall(b"\0\xff" * 5000 + b"\r\n\r\n")
         sock.close()
     c.check({p["pid"] for p in cluster.processes()} == before, "a process died of garbage")
     cluster.run("send", "--from", "alice", "--to", "bob", "still here")
     c.wait_for("bob has the message", lambda: cluster.inbox("bob")[0] == [(b"alice", b"still here")])
-    malformed = 0
-    for address in http:
-        text = urllib.request.urlopen(f"http://{address}/metrics", timeout=10).read().decode()
-        for line in text.splitlines():
-            if "malformed" in line and not line.startswith("#"):
-                malformed += float(line.rsplit(" ", 1)[1])
+    malformed = sum(cluster.metric(address, r"\w*malformed\w*") or 0 for address in http)
     c.check(malformed > 100, f"malformed frames are counted, found {malformed}")
 
 
@@ -152,14 +147,24 @@ def directories_and_configurations(cluster):
     c.check(code != 0 and "replica-3" in said, f"an emptied replica directory: {code} {said}")
 
 
-def main():
+def over_sockets(cluster):
+    cluster.create("alice", "sh")
+    cluster.create("bob", "hk")
+    sockets_survive(cluster)
+    requests_refused(cluster)
+    cluster.settle()
+
+
+def nodes():
     with c.Cluster() as cluster:
-        cluster.run("user", "create", "alice", "--home", "sh")
-        cluster.run("user", "create", "bob", "--home", "hk")
-        sockets_survive(cluster)
-        requests_refused(cluster)
-        cluster.run("verify", timeout=120)
+        over_sockets(cluster)
+
+
+def daemons():
+    """Clear text takes another path through the sockets, and a single daemon has another directory."""
+    with c.Cluster("sh,hk,ca", nodes=0, secure=False) as cluster:
+        over_sockets(cluster)
         directories_and_configurations(cluster)
 
 
-main()
+c.main(alone=(nodes, daemons))

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import urllib.request
 
-import cluster as c
+import harness as c
 
 FLAGS = ["--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run",
          "--disable-background-networking", "--disable-component-update", "--disable-sync",
@@ -42,7 +42,7 @@ class Browser:
             c.wait_for("the driver listens", self.is_ready)
             options = {"binary": shutil.which("chromium"),
                        "args": FLAGS + [f"--user-data-dir={self.profile}/data"]}
-            wanted = {"goog:chromeOptions": options,
+            wanted = {"goog:chromeOptions": options, "acceptInsecureCerts": True,
                       "goog:loggingPrefs": dict.fromkeys(logs, "ALL")}
             self.session = self.call("POST", "/session",
                                      {"capabilities": {"alwaysMatch": wanted}})["sessionId"]

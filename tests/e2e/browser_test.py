@@ -8,10 +8,9 @@ import os
 import threading
 import urllib.parse
 
-from harness import api
-import api_cluster
-import cluster as c
+import harness as c
 from browser import Browser, require_chromium
+from harness import api
 
 
 class Pages(http.server.SimpleHTTPRequestHandler):
@@ -27,9 +26,9 @@ def serve_pages():
 
 
 def live_in_a_page(cluster, urls, browser, pages):
-    alice, bob = api.create(urls["sh"], "user", "alice"), api.create(urls["hk"], "user", "bob")
-    device = api.register(urls["hk"], bob, 1)
-    sh = api.Api(urls["sh"])
+    alice, bob = api.create(cluster.api(urls["sh"]), "user", "alice"), api.create(cluster.api(urls["hk"]), "user", "bob")
+    device = api.register(cluster.api(urls["hk"]), bob, 1)
+    sh = cluster.api(urls["sh"])
     number = iter(range(1, 1000))
 
     def send(text):
@@ -38,7 +37,7 @@ def live_in_a_page(cluster, urls, browser, pages):
     def seen():
         return browser.run("return seen")
     send("kept")
-    query = urllib.parse.urlencode({"api": urls["ca"], "user": bob, "device": device})
+    query = urllib.parse.urlencode({"api": urls["ca"], "user": bob, "device": device, "token": cluster.token(bob)})
     browser.open(f"{pages}/chat.html?{query}")
     c.wait_for("the page has what was kept", lambda: seen()["texts"] == ["kept"])
     c.check(seen()["moved"] == ["hk"] and seen()["api"] == urls["hk"], f"sent home from ca: {seen()}")
@@ -65,8 +64,7 @@ def live_in_a_page(cluster, urls, browser, pages):
     texts.append("from a page")  # all devices of a user have what it sent
 
     opened = seen()["opened"]
-    pid = cluster.kill("all", "hk")
-    cluster.restarted("all", "hk", None, pid)
+    cluster.crash("hk")
     c.wait_for("the page is connected again", lambda: seen()["opened"] > opened)
     texts.append("after the kill")
     send(texts[-1])
@@ -77,7 +75,8 @@ def live_in_a_page(cluster, urls, browser, pages):
 def main():
     require_chromium()
     pages = serve_pages()
-    with api_cluster.start(api_origins=pages) as (cluster, urls), Browser() as browser:
+    with c.Cluster("sh,hk,ca", shards=1, api_origins=pages) as cluster, Browser() as browser:
+        urls = {region: cluster.urls(region)[0] for region in ("sh", "hk", "ca")}
         live_in_a_page(cluster, urls, browser, pages)
 
 

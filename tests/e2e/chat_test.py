@@ -7,8 +7,7 @@ import pty
 import subprocess
 import sys
 
-import api_cluster
-import cluster as c
+import harness as c
 
 LIMITS = {"connection_rate": 100, "user_rate": 20} if "public" in sys.argv else {}
 
@@ -105,7 +104,7 @@ def chooses(cluster):
 
 
 def main():
-    with api_cluster.start(**LIMITS) as (cluster, _):
+    with c.Cluster("sh,hk,ca", **LIMITS) as cluster:
         for name, home in (("alice", "sh"), ("bob", "hk"), ("carol", "ca")):
             cluster.run("user", "create", name, "--home", home)
         cluster.run("group", "create", "club", "--home", "ca")
@@ -121,10 +120,9 @@ def main():
             bob.say(f"pong {i}")
             c.check(alice.sees() == ("bob", f"pong {i}"), "alice sees it live")
 
-        pid = cluster.kill("all", "hk")
+        cluster.kill_region("hk")
         alice.say("while bob's region is down")
         bob.say("so is mine")
-        cluster.restarted("all", "hk", None, pid)
         c.check(bob.sees() == ("alice", "while bob's region is down"), "bob sees it after the restart")
         c.check(alice.sees() == ("bob", "so is mine"), "and what he said meanwhile is sent, once")
 

@@ -3,9 +3,8 @@
 import json
 import os
 import re
-import urllib.request
 
-import cluster as c
+import harness as c
 
 ALERTS = os.path.join(os.path.dirname(__file__), "../../docker/prometheus/alerts.yml")
 
@@ -57,14 +56,6 @@ def groups(cluster):
     c.check(all(b"to" not in body[:2] for _, body in cluster.inbox("alice")[0]), "not to the sender")
 
 
-def refused(cluster, code, *args):
-    try:
-        cluster.run(*args)
-        c.check(False, f"{args} is refused")
-    except c.CommandFailed as failed:
-        c.check(failed.exit_code == code, f"{args}: {failed}")
-
-
 def relations(cluster):
     def relation(user):
         return [(one["name"], one["relation"], one["text"])
@@ -77,20 +68,11 @@ def relations(cluster):
     cluster.run("contact", "remark", "alice", "bob", "Bobby")
     c.check(cluster.json("contact", "list", "alice")["contacts"][0]["remark"] == "Bobby", "remark")
     cluster.run("contact", "block", "bob", "carol")
-    c.wait_for("carol is refused", lambda: fails(cluster, 23, "send", "--from", "carol", "--to",
-                                                 "bob", "are you there"))
+    c.wait_for("carol is refused", lambda: cluster.attempt("send", "--from", "carol", "--to", "bob", "are you there").returncode == 23)
     cluster.run("contact", "unblock", "bob", "carol")
     cluster.run("user", "set", "alice", "city=Hamburg")
     c.check(cluster.json("user", "show", "alice", "--via", "sh")["profile"] ==
             [{"name": "city", "value": "Hamburg"}], "profile")
-
-
-def fails(cluster, code, *args):
-    try:
-        cluster.run(*args)
-        return False
-    except c.CommandFailed as failed:
-        return failed.exit_code == code
 
 
 def devices(cluster):
@@ -102,8 +84,8 @@ def devices(cluster):
     c.check(answer["account"]["name"] == "bob" and answer["messages"], f"{answer}")
     again = cluster.json("sync", "bob", "--device", "1", "--snapshot", answer["snapshot"])
     c.check(again["messages"] == [] and "account" not in again, f"{again}")
-    refused(cluster, 18, "sync", "bob", "--device", "2")
-    refused(cluster, 18, "sync", "bob", "--snapshot", answer["snapshot"])
+    cluster.refused(18, "", "sync", "bob", "--device", "2")
+    cluster.refused(18, "", "sync", "bob", "--snapshot", answer["snapshot"])
     listed = cluster.json("device", "list", "bob")["devices"]
     c.check([(d["device"], d["name"]) for d in listed] == [(1, "phone")], f"{listed}")
     # With a second one he gets what he sends, too.
@@ -124,8 +106,8 @@ def positions(cluster):
         return messages[-1] if messages and messages[-1]["id"] == sent else None
 
     place = c.wait_for("the message", last)["place"]
-    refused(cluster, 18, "read", "bob", "--with", "carol", "--through", place)
-    refused(cluster, 18, "read", "bob", "--with", "alice", "--through", "17")
+    cluster.refused(18, "", "read", "bob", "--with", "carol", "--through", place)
+    cluster.refused(18, "", "read", "bob", "--with", "alice", "--through", "17")
     c.check(cluster.json("read", "bob", "--with", "alice", "--through", place)["changed"], "read")
     c.check(not cluster.json("read", "bob", "--with", "alice")["changed"], "read already")
     own = cluster.json("sync", "bob")["conversations"]
@@ -154,11 +136,11 @@ def records(cluster):
     c.check((got["key"], got["value"]) == ("bob", '{"text": "hi"}'), f"{got}")
     version = got["version"]
     again = ("record", "put", "alice", "drafts", "bob", "again", "--if-version")
-    refused(cluster, 23, *again, "none")
-    refused(cluster, 23, *again, "0.0.99")
-    refused(cluster, 18, *again, "newest")
+    cluster.refused(23, "", *again, "none")
+    cluster.refused(23, "", *again, "0.0.99")
+    cluster.refused(18, "", *again, "newest")
     newer = cluster.json(*again, version)["version"]
-    refused(cluster, 23, *again, version)
+    cluster.refused(23, "", *again, version)
     for level in (["--any", "--via", "sh"], ["--at-least", newer, "--via", "ca"], []):
         read = cluster.json("record", "get", "alice", "drafts", "bob", *level)
         c.check(read["version"] == newer and read["value"] == "again", (level, read))
@@ -166,16 +148,16 @@ def records(cluster):
     c.check(cluster.json("record", "delete", "alice", "drafts", "carol")["changed"], "deleted")
     listed = cluster.json("record", "list", "alice", "drafts")["records"]
     c.check([r["key"] for r in listed] == ["bob"], f"{listed}")
-    refused(cluster, 18, "record", "get", "alice", "drafts", "carol")
-    refused(cluster, 18, "record", "put", "alice", "No Table", "k", "v")
+    cluster.refused(18, "", "record", "get", "alice", "drafts", "carol")
+    cluster.refused(18, "", "record", "put", "alice", "No Table", "k", "v")
 
 
 def owned_groups(cluster):
     cluster.run("group", "create", "club", "--home", "hk", "--owner", "alice", "--title", "Club")
     cluster.run("group", "add", "club", "--by", "alice", "--user", "bob")
-    refused(cluster, 23, "group", "rename", "club", "--by", "bob", "--title", "Mine")
+    cluster.refused(23, "", "group", "rename", "club", "--by", "bob", "--title", "Mine")
     cluster.run("group", "close", "club", "--by", "alice")
-    refused(cluster, 23, "group", "join", "club", "--user", "carol")
+    cluster.refused(23, "", "group", "join", "club", "--user", "carol")
     sent = cluster.json("send", "--from", "alice", "--group", "club", "oops")
     events = lambda: [m.get("event") for m in cluster.json("sync", "bob")["messages"]
                       if m["group"] == "club"]
@@ -192,20 +174,18 @@ def owned_groups(cluster):
 def operations(cluster):
     status = cluster.json("status")
     roles = [(p["role"], p["region"]) for p in status["processes"]]
-    c.check(len(roles) == 13 and roles.count(("replica", "sh")) == 3, f"processes: {roles}")
+    c.check(len(roles) == 22 and roles.count(("node", "sh")) == roles.count(("replica", "sh")) == 3, f"processes: {roles}")
     c.check(("coordinator", "") in roles, f"processes: {roles}")
     c.check(all({"role", "region", "replica", "pid"} <= set(p) for p in status["processes"]), "keys")
     _, http = cluster.endpoints()
     served = set()
     for address in http:
         for path in ("/metrics", "/healthz", "/readyz"):
-            answer = urllib.request.urlopen(f"http://{address}{path}", timeout=10)
-            c.check(answer.status == 200, f"{address}{path}: {answer.status}")
-            served |= set(re.findall(r"^homeport_\w+", answer.read().decode(), re.MULTILINE))
+            status, text = cluster.fetch(address, path)
+            c.check(status == 200, f"{address}{path}: {status}")
+            served |= set(re.findall(r"^homeport_\w+", text, re.MULTILINE))
     with open(ALERTS) as rules:
         asked = set(re.findall(r"\bhomeport_\w+", rules.read()))
-    # nodes_test.py and tls_test.py check the metrics that only their clusters have.
-    asked = {name for name in asked if not re.search("_node_|_tls_|_token_|_audit_", name)}
     c.check(asked and asked <= served, f"alerts of what nobody serves: {asked - served}")
 
 
@@ -221,7 +201,7 @@ def queue_tools(cluster):
 
     # All of one stream, as it is and decoded.
     home = cluster.json("user", "show", "alice")
-    busiest = max(status["regions"][0]["streams"], key=lambda s: s["committed"])
+    busiest = max((s for s in status["regions"][0]["streams"] if "relay" not in s["stream"]), key=lambda s: s["committed"])
     stream, committed = busiest["stream"], busiest["committed"]
     lines = [json.loads(line) for line in cluster.run(
         "queue", "dump", stream, "--to", committed).splitlines()]
@@ -231,7 +211,7 @@ def queue_tools(cluster):
     trimmed = max(s["trimmed"] for s in cluster.json("queue", "status")["regions"][0]["streams"] if s["stream"] == stream)
     c.check(first == 1 or trimmed >= first - 1, f"{stream}: begins with {first}, trimmed {trimmed}")
     try:
-        decoded = cluster.json("queue", "inspect", stream, "--from", first, "--count", committed)["entries"]
+        decoded = cluster.json("queue", "inspect", stream, "--from", first, "--count", len(lines))["entries"]
     except c.CommandFailed as failed:
         if "TRIMMED" not in failed.stderr:
             raise
@@ -308,7 +288,7 @@ def flip(path, offset):
 
 
 def main():
-    with c.Cluster() as cluster:
+    with c.Cluster("sh,hk,ca") as cluster:
         users_and_messages(cluster)
         groups(cluster)
         relations(cluster)

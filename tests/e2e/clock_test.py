@@ -9,11 +9,9 @@ import contextlib
 import glob
 import os
 import re
-import urllib.request
 from pathlib import Path
 
-import cluster as c
-from directories_test import Daemon, config_of, texts
+import harness as c
 
 UNDELIVERED = ["first", "second"]
 
@@ -26,7 +24,7 @@ class Regions:
         self.clock = Path(cluster.root, "clock")
         self.env = {"LD_PRELOAD": library, "FAKETIME_TIMESTAMP_FILE": str(self.clock),
                     "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
-        self.http = {region["name"]: region["http"] for region in config_of(cluster)["region"]}
+        self.http = {region["name"]: region["http"] for region in cluster.config()["region"]}
 
     def set_clock(self, days):
         new = self.clock.with_suffix(".new")
@@ -34,22 +32,18 @@ class Regions:
         os.replace(new, self.clock)
 
     def get(self, region, path):
-        try:
-            with urllib.request.urlopen(f"http://{self.http[region]}{path}", timeout=10) as page:
-                return page.read().decode()
-        except OSError:
-            return None
+        return self.cluster.fetch(self.http[region], path)
 
     @contextlib.contextmanager
     def running(self, region):
         env = self.env if region == "sh" else None
-        with Daemon(self.cluster, "--region", region, env=env) as daemon:
-            daemon.wait_for(f"{region} is ready", lambda: self.get(region, "/readyz") is not None)
+        with self.cluster.start_daemon("--region", region, env=env) as daemon:
+            daemon.wait_for(f"{region} is ready", lambda: self.get(region, "/readyz")[0] == 200)
             yield
 
     def has_alert(self, region):
         gauge = r'(?m)^homeport_region_problem\{[^}]*cause="clock"[^}]*\} 1$'
-        return re.search(gauge, self.get(region, "/metrics") or "") is not None
+        return re.search(gauge, self.get(region, "/metrics")[1]) is not None
 
 
 def leave_undelivered_messages(cluster, homes):
@@ -65,13 +59,13 @@ def leave_undelivered_messages(cluster, homes):
         for text in UNDELIVERED:
             cluster.run("send", "--from", "sender", "--to", user, text)
     for user in recipients:
-        c.wait_for(f"the inbox of {user} fills", lambda: texts(cluster, user) == UNDELIVERED)
+        c.wait_for(f"the inbox of {user} fills", lambda: cluster.texts(user) == UNDELIVERED)
     return recipients
 
 
 def leave_expired_message(cluster):
     cluster.run("send", "--from", "sender", "--to", "reader", "delivered")
-    c.wait_for("the reader has the message", lambda: "delivered" in texts(cluster, "reader"))
+    c.wait_for("the reader has the message", lambda: "delivered" in cluster.texts("reader"))
     token = cluster.json("sync", "reader", "--device", 1)["snapshot"]
     cluster.run("sync", "reader", "--device", 1, "--snapshot", token)
     c.wait_for("all regions are equal", cluster.equal)
@@ -79,9 +73,9 @@ def leave_expired_message(cluster):
 
 def check_after_sweep(regions, recipients):
     cluster = regions.cluster
-    c.wait_for("the sweep deletes the delivered message", lambda: not texts(cluster, "reader"), 120)
+    c.wait_for("the sweep deletes the delivered message", lambda: not cluster.texts("reader"), 120)
     for user in recipients:
-        kept = texts(cluster, user)
+        kept = cluster.texts(user)
         c.check(kept == UNDELIVERED, f"undelivered messages of {user} were deleted: {kept}")
     # The other regions learn the time of sh from its writes.
     cluster.run("send", "--from", "reader", "--to", "sender", "from the future")
@@ -91,12 +85,11 @@ def check_after_sweep(regions, recipients):
 
 
 def story(names, library):
-    with c.Cluster(regions=names, up=False) as cluster, contextlib.ExitStack() as others:
-        cluster.run("init", "--regions", names, "--shards", 1)
-        config = Path(cluster.data, "cluster.toml")
-        config.write_text("inbox_retention_hours = 0\n" + config.read_text())
+    # Each region is one process, whose clock and whose start the test controls.
+    with (c.Cluster(names, nodes=0, shards=1, up=False, inbox_retention_hours=0) as cluster,
+          contextlib.ExitStack() as others):
         regions = Regions(cluster, library)
-        others.enter_context(Daemon(cluster, "--role", "coordinator"))
+        others.enter_context(cluster.start_daemon("--role", "coordinator"))
         for name in names.split(",")[1:]:
             others.enter_context(regions.running(name))
 

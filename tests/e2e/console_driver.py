@@ -13,7 +13,7 @@ import pathlib
 import subprocess
 import urllib.parse
 
-import cluster as c
+import harness as c
 from browser import Browser
 
 LAPTOP, PHONE = (1366, 850), (375, 760)

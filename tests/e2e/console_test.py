@@ -3,27 +3,22 @@
     console_test.py STORY...
 """
 
-import contextlib
 import json
 import pathlib
 import re
 import shutil
 import signal
 import subprocess
-import sys
 
-import cluster as c
-from harness import wan
+import harness as c
 from browser import free_port, require_chromium
 from console_driver import ENTER, Console, Page
-from node_cluster import NodeCluster, Traffic
-from secure_cluster import SecureCluster, run_stories
+from harness import Traffic
 
 DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
 GENERAL_RUNBOOK = "operations.md#when-something-fails"
 HOSTILE = '<img src=x onerror="hacked=1">'
 HOSTILE_VALUE = "</pre><script>hacked=1</script>"
-SMALL = ("--shards", 2)
 
 
 def home_of(cluster, name):
@@ -96,7 +91,8 @@ def check_runbooks(console):
 
 
 def guards():
-    with c.Cluster(processes=False, regions="sh,hk", options=SMALL) as cluster:
+    """Without TLS the console needs no key, so only these guards protect it."""
+    with c.Cluster(secure=False, shards=1) as cluster:
         with Console(cluster) as console:
             check_requests(console)
             check_plans(cluster, console)
@@ -144,7 +140,7 @@ def check_hostile_names(cluster, page):
 
 def secure():
     require_chromium()
-    with SecureCluster() as cluster:
+    with c.Cluster() as cluster:
         with Console(cluster, "--cert", cluster.issue("ann", "viewer")) as console:
             check_key_is_required(console)
             console.get("journal")
@@ -182,7 +178,7 @@ def check_runbooks_render(console, page):
 
 def roles():
     require_chromium()
-    with SecureCluster() as cluster, Page() as page:
+    with c.Cluster() as cluster, Page() as page:
         with Console(cluster) as console:
             check_key_form(console, page)
             check_runbooks_render(console, page)
@@ -274,8 +270,8 @@ def check_staleness(cluster, console, page):
 
 def zone_loss():
     require_chromium()
-    with NodeCluster() as cluster:
-        cluster.up()
+    # The page outlives its console here, and with TLS the next console would have another key.
+    with c.Cluster(secure=False, shards=3) as cluster:
         cluster.await_whole()
         backups = pathlib.Path(cluster.root, "backups")
         with Console(cluster, "--backups", backups) as console, Page() as page:
@@ -371,7 +367,7 @@ def check_block(page):
 
 
 def check_failover_and_conflict(cluster, page):
-    box = wan.of(cluster)
+    box = cluster.wan
     c.wait_for("all is replicated", cluster.equal)
     box("cut sh<>hk")
     cluster.run("record", "put", "alice", "notes", "one", HOSTILE_VALUE, "--via", "sh")
@@ -404,7 +400,7 @@ def check_failover_and_conflict(cluster, page):
 
 def actions():
     require_chromium()
-    with c.Cluster(regions="sh,hk", options=(*SMALL, "--no-restart", "--wan")) as cluster:
+    with c.Cluster(restart=False, wan=True) as cluster:
         cluster.run("user", "create", "alice", "--home", "sh")
         with Console(cluster) as console, Page() as page:
             page.enter(console)
@@ -416,23 +412,16 @@ def actions():
 
 # ---- Prometheus
 
-@contextlib.contextmanager
 def prometheus_of(cluster, port):
     config = pathlib.Path(cluster.root, "prometheus.yml")
     targets = [{"targets": [cluster.region(name)["http"]], "labels": {"region": name}}
                for name in cluster.regions.split(",")]
-    config.write_text(json.dumps({"global": {"scrape_interval": "1s"},
-                                  "scrape_configs": [{"job_name": "node",
-                                                      "static_configs": targets}]}))
-    with open(pathlib.Path(cluster.root, "prometheus.log"), "wb") as log:
-        server = subprocess.Popen(
-            ["prometheus", f"--config.file={config}", f"--web.listen-address=127.0.0.1:{port}",
-             f"--storage.tsdb.path={cluster.root}/prometheus"], stdout=log, stderr=log)
-    try:
-        yield
-    finally:
-        server.kill()
-        server.wait()
+    job = {"job_name": "node", "static_configs": targets, "scheme": "https",
+           "tls_config": {"ca_file": str(cluster.certs / "ca.crt")}}
+    config.write_text(json.dumps({"global": {"scrape_interval": "1s"}, "scrape_configs": [job]}))
+    return cluster.spawn(["prometheus", f"--config.file={config}",
+                          f"--web.listen-address=127.0.0.1:{port}",
+                          f"--storage.tsdb.path={cluster.root}/prometheus"])
 
 
 def prometheus():
@@ -440,8 +429,7 @@ def prometheus():
     if not shutil.which("prometheus"):
         c.skip("no prometheus here (Debian: prometheus)")
     port = free_port()
-    with NodeCluster() as cluster:
-        cluster.up()
+    with c.Cluster() as cluster:
         with Console(cluster, "--prometheus", f"http://127.0.0.1:{port}") as console, \
                 Page() as page, Traffic(cluster):
             page.enter(console)
@@ -450,7 +438,8 @@ def prometheus():
             page.shows("main .notice", "Prometheus at", "gives no values")
             with prometheus_of(cluster, port):
                 def has_rates():
-                    status, _, body = console.request("GET", "/api/series?range=21600")
+                    status, _, body = console.request("GET", "/api/series?range=21600", headers={
+                        "Authorization": f"Bearer {console.key}"})
                     return status == 200 and all(
                         chart["series"] for chart in json.loads(body)["charts"][:2])
 
@@ -462,6 +451,4 @@ def prometheus():
 
 
 if __name__ == "__main__":
-    STORIES = (guards, secure, roles, zone_loss, actions, prometheus)
-    c.check(sys.argv[1:] and set(sys.argv[1:]) <= {story.__name__ for story in STORIES}, __doc__)
-    run_stories(sys.argv[1:], STORIES)
+    c.main(alone=(guards, secure, roles, zone_loss, actions, prometheus))

@@ -11,9 +11,8 @@ import subprocess
 import time
 import uuid
 
-import cluster as c
-from chat_cluster import (BAD_REQUEST, NUMBERS, REFUSED, Account, ChatCluster, becomes, forgeries,
-                          main, same, texts)
+import harness as c
+from harness import BAD_REQUEST, NUMBERS, REFUSED, Account, becomes, forgeries, same, texts
 
 
 def on_both_transports(story):
@@ -349,7 +348,7 @@ def echo_bot(cluster):
     expected = []
     for text in ("hello", "after a restart"):
         process = cluster.spawn([os.path.join(os.environ["HOMEPORT_BIN"], "echo-bot"),
-                                 cluster.daemon("sh")["gateway"], bot.name])
+                                 cluster.region("sh")["gateway"], bot.name])
         client.send(ann, text, to=bot)
         expected = [f"You said: {text}", text, *expected]
         becomes(lambda: texts(client.history(ann, bot)), expected)
@@ -360,7 +359,7 @@ def echo_bot(cluster):
 def coroutines(cluster):
     """The program fails unless each of 10,000 calls in flight on one thread succeeds."""
     subprocess.run([os.path.join(os.environ["HOMEPORT_BIN"], "coroutine_bench"),
-                    cluster.daemon("sh")["gateway"], "1", "1"], check=True, timeout=280)
+                    cluster.region("sh")["gateway"], "1", "1"], check=True, timeout=280)
     cluster.settle()
     user = next(one["uin"] for one in cluster.json("user", "list")["users"]
                 if one["name"].startswith("bench-"))
@@ -371,9 +370,16 @@ def coroutines(cluster):
 
 # ---- the stories with a cluster of their own
 
+def examples():
+    """The example programs take only an address, and so have no TLS."""
+    with c.Cluster(secure=False, api_rate=0) as cluster:
+        echo_bot(cluster)
+        coroutines(cluster)
+
+
 def ephemeral_signals():
     """Signals are bounded, expire by themselves, and write no stream entry."""
-    with ChatCluster(edit_seconds=1) as cluster:
+    with c.Cluster(api_rate=0, edit_seconds=1) as cluster:
         client, stream = cluster.client(), cluster.stream("hk")
         ann, ben = client.user("ann"), client.user("ben", "hk")
         crowd = [client.user("member", devices=0) for _ in range(40)]
@@ -451,7 +457,7 @@ class Dialogue:
 
 
 def moves():
-    with ChatCluster(keep_history=True, inbox_retention_hours=0) as cluster:
+    with c.Cluster(api_rate=0, keep_history=True, inbox_retention_hours=0) as cluster:
         dialogue = Dialogue(cluster)
         for region in ("hk", "sh"):
             for user in (dialogue.ann, dialogue.ben):
@@ -464,7 +470,7 @@ def moves():
 
 
 def promotion():
-    with ChatCluster("--nodes", 3, regions="sh") as cluster:
+    with c.Cluster("sh", api_rate=0) as cluster:
         dialogue = Dialogue(cluster)
         for number, client in enumerate(cluster.lose_each_zone()):
             dialogue.go_on(client, f"without zone {number}")
@@ -472,7 +478,7 @@ def promotion():
 
 
 def failover():
-    with ChatCluster("--wan") as cluster:
+    with c.Cluster(wan=True, api_rate=0) as cluster:
         dialogue, sh, hk = Dialogue(cluster), cluster.client("sh"), cluster.client("hk")
         ann, ben = dialogue.ann, dialogue.ben
         key = deliver(sh, ann, ben, "replicated", to=ann)
@@ -495,7 +501,8 @@ def failover():
         cluster.settle()
 
 
+SHARED = (views, without_device, groups, edits, uuid_keys, records, bad_input, typing, presence,
+          command_line, large_inbox)
+
 if __name__ == "__main__":
-    main((views, without_device, groups, edits, uuid_keys, records, bad_input, typing, presence,
-          command_line, large_inbox, echo_bot, coroutines),
-         (ephemeral_signals, moves, promotion, failover))
+    c.main(SHARED, (examples, ephemeral_signals, moves, promotion, failover))

@@ -3,7 +3,7 @@
 import os
 import signal
 
-import cluster as c
+import harness as c
 
 
 def failed(cluster, code, *args):
@@ -46,8 +46,7 @@ def away(cluster):
     try:
         failed(cluster, 19, "coordination", "status", "--timeout", "1")
         cluster.run("send", "--from", "alice", "--to", "bob", "with the store away")
-        pid = cluster.kill("all", "sh")
-        cluster.restarted("all", "sh", None, pid)
+        cluster.crash("sh")
         cluster.run("send", "--from", "alice", "--to", "bob", "after a restart, with the store away", "--timeout", "60")
     finally:
         os.kill(coordinator, signal.SIGCONT)
@@ -62,8 +61,7 @@ def epochs_are_above(cluster):
     def revision():
         return rows(cluster, "epochs/")["epochs/00001"]["revision"]
     before = revision()
-    pid = cluster.kill("all", "sh")
-    cluster.restarted("all", "sh", None, pid)
+    cluster.crash("sh")
     c.wait_for("a new block", lambda: revision() > before)
 
 
@@ -131,7 +129,8 @@ def without(cluster):
 
 
 def main():
-    with c.Cluster(processes=False) as cluster:
+    # Single daemons take their epochs from this store, and only they can run without one.
+    with c.Cluster("sh,hk,ca", nodes=0, processes=False) as cluster:
         cluster.run("user", "create", "alice", "--home", "sh")
         cluster.run("user", "create", "bob", "--home", "hk")
         for part in (looked_at, killed, away, epochs_are_above, fenced, lost, without):

@@ -1,22 +1,14 @@
 """`homeport bench crowd` over every protocol, and an HTTP frontend with several threads."""
 
 import pathlib
-import sys
 import time
 
-from harness import api
-import api_cluster
-import cluster as c
-from node_cluster import BAD_REQUEST
-from secure_cluster import SecureCluster, run_stories
+import harness as c
+from harness import BAD_REQUEST, api
 
 THREADS = 3
 USERS = 200
 GOING_AWAY = 1001  # A WebSocket's close code.
-
-
-def with_threads(api_rate):
-    return lambda text: f"api_threads = {THREADS}\napi_rate = {api_rate}\n{text}"
 
 
 def check_protocol(cluster, over, crowd):
@@ -75,14 +67,15 @@ def check_bad_flags(cluster):
 
 
 def plain():
-    with api_cluster.running("sh", with_threads(api_rate=0)) as cluster:
-        check_wrong_files(cluster, check_protocols(cluster))
-        check_bad_flags(cluster)
+    """The benchmark has other connections for clear text."""
+    with c.Cluster("sh", secure=False, shards=1, api_threads=THREADS, api_rate=0) as cluster:
+        check_protocols(cluster)
 
 
 def secure():
-    with SecureCluster(regions="sh", shards=1, edit=with_threads(api_rate=0)) as cluster:
-        check_protocols(cluster)
+    with c.Cluster("sh", api_threads=THREADS, api_rate=0) as cluster:
+        check_wrong_files(cluster, check_protocols(cluster))
+        check_bad_flags(cluster)
 
 
 def check_address_limit(address, per_second):
@@ -103,8 +96,9 @@ def check_address_limit(address, per_second):
 
 
 def threads():
-    with api_cluster.running("sh", with_threads(api_rate=1)) as cluster:
-        address = api_cluster.of(cluster, "api", "sh")
+    """With TLS, the handshakes could keep a busy machine below the limit."""
+    with c.Cluster("sh", secure=False, shards=1, api_threads=THREADS, api_rate=1) as cluster:
+        address = cluster.address("sh")
         streams = [api.WebSocket(address) for _ in range(2 * THREADS)]
         for stream in streams:
             c.check("hello" in stream.ask("hello", {}), "every thread serves its WebSockets")
@@ -117,4 +111,4 @@ def threads():
                 c.check(closed.code == GOING_AWAY, closed)
 
 
-run_stories(sys.argv[1:] or ("plain", "secure", "threads"), (plain, secure, threads))
+c.main(alone=(plain, secure, threads))

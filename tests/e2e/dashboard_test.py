@@ -10,15 +10,13 @@ import pathlib
 import re
 import shutil
 import socket
-import ssl
 import subprocess
 import urllib.error
 import urllib.parse
 import urllib.request
 
-from harness import api
-import cluster as c
-from planned_cluster import PlannedCluster
+import harness as c
+from harness.hosts import planned
 
 try:
     import yaml
@@ -34,10 +32,10 @@ PROBLEMS = "Problems by cause"
 RATES = ("Messages and other writes", "Refused requests", "Security refusals")
 
 
-def scrape_configuration(cluster):
+def scrape_configuration(cluster, hosts):
     """Returns the manual's configuration, with this cluster's hosts and files."""
     text = re.search(r"(?s)```yaml\n(.*?)```", (PROJECT / "docs/monitoring.md").read_text())[1]
-    for old, new in (("10.0.", f"{cluster.network}."),
+    for old, new in (("10.0.", f"{hosts.network}."),
                      ("/etc/prometheus/homeport-ca.crt", f"{cluster.data}/certs/ca.crt"),
                      ("/usr/share/homeport/prometheus", f"{PROJECT}/docker/prometheus")):
         c.check(old in text, f"the configuration in docs/monitoring.md has {old}")
@@ -46,15 +44,15 @@ def scrape_configuration(cluster):
     config["global"]["scrape_interval"] = "2s"
     for job in config["scrape_configs"]:
         job["static_configs"] = [group for group in job["static_configs"]
-                                 if group["labels"]["region"] in cluster.names]
+                                 if group["labels"]["region"] in hosts.names]
     return yaml.safe_dump(config)
 
 
 class Prometheus:
-    def __init__(self, cluster):
+    def __init__(self, cluster, hosts):
         config = pathlib.Path(cluster.root, "prometheus.yml")
-        config.write_text(scrape_configuration(cluster))
-        with socket.create_server((cluster.host("sh", "a"), 0)) as unused:
+        config.write_text(scrape_configuration(cluster, hosts))
+        with socket.create_server((hosts.host("sh", "a"), 0)) as unused:
             self.address = "%s:%d" % unused.getsockname()
         with open(f"{cluster.root}/prometheus.log", "wb") as log:
             self.process = subprocess.Popen(
@@ -116,8 +114,7 @@ def check_structure():
 def check_under_traffic(cluster, prometheus):
     uins = {name: str(cluster.create(name, home))
             for name, home in (("alice", "sh"), ("bob", "hk"), ("carol", "hk"))}
-    tls = ssl.create_default_context(cafile=f"{cluster.data}/certs/ca.crt")
-    token = cluster.run("token", "--user", "alice").decode().strip()
+    token = cluster.token("alice")
     without_data = [(title, target) for title, panel in PANELS.items() if title != PROBLEMS
                     for target in panel["targets"]]
 
@@ -128,7 +125,7 @@ def check_under_traffic(cluster, prometheus):
     def has_data_after_more_traffic():
         cluster.run("send", "--from", "alice", "--to", "bob", "ping")
         cluster.run("send", "--from", "bob", "--to", "alice", "pong")
-        alice = api.Api(cluster.region("hk")["api"], tls=tls, token=token)
+        alice = cluster.api("hk", token)
         c.check(alice.post("/v1/sync", {"user": uins["bob"]})[0] != 200, "the request is refused")
         without_data[:] = [one for one in without_data if not has_data(*one)]
         return not without_data
@@ -145,21 +142,17 @@ def check_under_traffic(cluster, prometheus):
     c.check(set(prometheus.shows("Lag in seconds")) == {"sh to hk", "hk to sh"}, "both directions")
     c.check(set(prometheus.shows("Lag in seconds", "hk")) == {"sh to hk"}, "only the chosen region")
 
-    device = cluster.start("sync", "carol", "--follow")
-    try:
+    with cluster.start("sync", "carol", "--follow"):
         prometheus.await_values("Online devices", {"sh": 0, "hk": 1})
-    finally:
-        device.kill()
-        device.wait()
 
 
-def check_outage(cluster, prometheus):
-    cluster.power_off(*cluster.hosts_of("hk")[:2])
+def check_outage(hosts, prometheus):
+    hosts.power_off(*hosts.of("hk")[:2])
     c.wait_for("the problem is named", lambda: any(
         legend.startswith("hk: ") for legend in prometheus.shows(PROBLEMS)), 120)
     c.wait_for("it is counted", lambda: prometheus.shows("Problems")["hk"] > 0)
     # A region that exports nothing any more must turn red, not disappear.
-    cluster.power_off(cluster.host("hk", "c"))
+    hosts.power_off(hosts.host("hk", "c"))
     prometheus.await_values("Processes down", {"sh": 0, "hk": 6})
     prometheus.await_values("Nodes that serve", {"sh": 3, "hk": 0})
 
@@ -168,11 +161,11 @@ def main():
     check_structure()
     if shutil.which("prometheus") is None:
         c.skip("no Prometheus here: apt-get install prometheus")
-    with PlannedCluster("sh,hk", 'store = "embedded"') as cluster, \
-            contextlib.closing(Prometheus(cluster)) as prometheus:
+    with planned("sh,hk", 'store = "embedded"') as (cluster, hosts), \
+            contextlib.closing(Prometheus(cluster, hosts)) as prometheus:
         c.wait_for("Prometheus is ready", prometheus.is_ready)
         check_under_traffic(cluster, prometheus)
-        check_outage(cluster, prometheus)
+        check_outage(hosts, prometheus)
     print("ok", flush=True)
 
 

@@ -6,9 +6,8 @@ import pathlib
 import secrets
 import time
 
-import cluster as c
-from chat_cluster import (BAD_REQUEST, NUMBERS, Account, ChatCluster, becomes, forgeries, main,
-                          same, texts)
+import harness as c
+from harness import BAD_REQUEST, NUMBERS, Account, becomes, forgeries, same, texts
 from token_world import check_ends
 
 ERASE_SECONDS = 32
@@ -54,7 +53,7 @@ def reuse_name(client, user, home):
     return namesake
 
 
-# ---- the stories that share a secure cluster
+# ---- the stories that share a cluster
 
 def export(cluster):
     client, stream = cluster.client("hk"), cluster.stream()
@@ -178,8 +177,8 @@ def old_tokens(cluster):
 
 # ---- the stories with a cluster of their own
 
-def searchable_cluster(*make):
-    return ChatCluster(*make, entries="plain", flush_seconds=1)
+def searchable_cluster(**options):
+    return c.Cluster(entries="plain", flush_seconds=1, api_rate=0, **options)
 
 
 def written_bytes(path):
@@ -267,7 +266,7 @@ def disks():
 
 def cut_off():
     """A region that has not heard of a deletion goes on writing to the user."""
-    with searchable_cluster("--wan") as cluster:
+    with searchable_cluster(wan=True) as cluster:
         sh, hk = cluster.client("sh"), cluster.client("hk")
         ann, ben = sh.user("ann"), hk.user("ben", "hk", devices=0)
         team = hk.group(ben, home="hk")
@@ -290,7 +289,7 @@ def cut_off():
 
 def failover():
     """The successor deletes Ann, whom the failed region's tail changes. The tail deletes Cat."""
-    with searchable_cluster("--wan") as cluster:
+    with searchable_cluster(wan=True) as cluster:
         sh, hk = cluster.client("sh"), cluster.client("hk")
         ann, ben, cat = sh.user("ann"), sh.user("ben", devices=0), sh.user("cat")
         team = sh.group(ben, ann, cat)
@@ -322,7 +321,7 @@ def failover():
 
 def promotion():
     """A node that was down during a deletion does not bring the user back as a primary."""
-    with ChatCluster("--nodes", 3, regions="sh") as cluster:
+    with c.Cluster("sh", api_rate=0) as cluster:
         client = cluster.client()
         ben, *users = (client.user("user", devices=0) for _ in range(4))
         cluster.settle()
@@ -334,6 +333,7 @@ def promotion():
         cluster.settle()
 
 
+SHARED = (export, delete_user, delete_group, old_tokens)
+
 if __name__ == "__main__":
-    main((export, delete_user, delete_group, old_tokens), (disks, cut_off, failover, promotion),
-         lambda: ChatCluster("--secure"))
+    c.main(SHARED, (disks, cut_off, failover, promotion))

@@ -10,56 +10,13 @@ import re
 import shutil
 import struct
 import subprocess
-import sys
-import tomllib
 from pathlib import Path
 
-import cluster as c
-from traffic import metric
+import harness as c
 
 LOST_AND_FOUND = "lost+found"
 REGION_PARTS = ("", "store", "relay", "replica-1", "replica-2", "replica-3")
 SECONDS = 120
-
-
-class Daemon:
-    """A homeportd that runs without the supervisor until the `with` block ends."""
-
-    def __init__(self, cluster, *args, config=None, env=None):
-        self.output = Path(cluster.root, "by-hand-" + "".join(map(str, args)).replace("/", "")[:80])
-        config = config or Path(cluster.data, "cluster.toml")
-        with open(self.output, "wb") as output:
-            self.process = subprocess.Popen(
-                [cluster.bin + "d", "--config", config, *map(str, args)], stdin=subprocess.DEVNULL,
-                stdout=output, stderr=output, env=os.environ | (env or {}))
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *failure):
-        self.process.terminate()
-        try:
-            self.process.wait(SECONDS)
-        finally:
-            self.process.kill()
-
-    def said(self):
-        return self.output.read_text(errors="replace")
-
-    def wait_for(self, what, condition):
-        """As cluster.wait_for, but fails at once if the process ends."""
-        def holds():
-            c.check(self.process.poll() is None, f"homeportd ended before {what}: {self.said()}")
-            return condition()
-        return c.wait_for(what, holds, SECONDS)
-
-
-def config_of(cluster):
-    return tomllib.loads(Path(cluster.data, "cluster.toml").read_text())
-
-
-def texts(cluster, user):
-    return [body.decode() for _, body in cluster.inbox(user)[0]]
 
 
 class Links:
@@ -108,7 +65,7 @@ class Story:
     def serves(self, step):
         self.cluster.run("send", "--from", "alice", "--to", "bob", step, "--timeout", 100)
         self.sent.append(step)
-        c.wait_for(f"bob has {self.sent}", lambda: texts(self.cluster, "bob") == self.sent)
+        c.wait_for(f"bob has {self.sent}", lambda: self.cluster.texts("bob") == self.sent)
         self.volumes.check_in_use()
         print(f"ok: {step}", flush=True)
 
@@ -126,14 +83,14 @@ class Story:
         for name in ("", "coordination", "coordination/store"):
             self.volumes.provide(name)
         self.volumes.provide_region("sh")
-        self.cluster.up()
+        self.cluster.up(*self.cluster.shape)
         for user in ("alice", "bob"):
             self.cluster.run("user", "create", user, "--home", "sh")
         self.serves("every role")
 
     def replace(self, *disk):
-        with Daemon(self.cluster, "--region", "sh", "--role", "replica", "--replica", 3,
-                    "--replace", *disk) as replica:
+        with self.cluster.start_daemon("--region", "sh", "--role", "replica", "--replica", 3,
+                                       "--replace", *disk) as replica:
             replica.wait_for("the replica starts", lambda: "replica_started" in replica.said())
         self.cluster.up()
 
@@ -179,7 +136,7 @@ class Story:
         self.cluster.run("region", "failover", "apply", "hk", "--to", "sh", "--confirm=hk")
         self.volumes.provide_region("hk-5")  # It is named after the new incarnation.
         self.cluster.run("region", "rejoin", "hk", timeout=300)
-        region = config_of(self.cluster)["region"][1]
+        region = self.cluster.config()["region"][1]
         c.check(region["directory"] == "hk-5", f"the new incarnation uses the volumes: {region}")
         self.serves("region rejoin")
 
@@ -195,8 +152,9 @@ def recovery_paths(cluster, volumes):
     c.wait_for("all regions are equal", cluster.equal, SECONDS)
 
 
-def one_region(processes=False, up=True):
-    return c.Cluster(processes=processes, regions="sh", up=up, options=("--shards", 1))
+def on_volumes(**options):
+    """The volumes are those of a single daemon's directory. The test creates the cluster."""
+    return c.Cluster("sh", nodes=0, shards=1, create=False, on_disk=True, **options)
 
 
 def users(cluster):
@@ -246,9 +204,10 @@ def copy_beside_running_original(cluster):
 
 
 def coordination_rows(cluster):
-    with Daemon(cluster, "--role", "coordinator") as coordinator:
-        address = config_of(cluster)["coordination"]["http"]
-        coordinator.wait_for("the coordinator serves", lambda: metric(address, r"\w+") is not None)
+    with cluster.start_daemon("--role", "coordinator") as coordinator:
+        address = cluster.config()["coordination"]["http"]
+        coordinator.wait_for("the coordinator serves",
+                             lambda: cluster.fetch(address, "/metrics")[0])
         return cluster.json("coordination", "list")["rows"]
 
 
@@ -281,8 +240,8 @@ def torn_write_ahead_log(cluster):
     damaged = bytearray(records)
     damaged[len(header)] ^= 0xff
     with_log(damaged)
-    with Daemon(cluster, "--role", "coordinator") as coordinator:
-        code = coordinator.process.wait(SECONDS)
+    with cluster.start_daemon("--role", "coordinator") as coordinator:
+        code = coordinator.wait(SECONDS)
         c.check(code > 0 and "checksum" in coordinator.said(),
                 f"damage to an acknowledged write is refused: {code} {coordinator.said()}")
 
@@ -293,12 +252,12 @@ def torn_write_ahead_log(cluster):
 
 
 def links():
-    with one_region(up=False) as cluster:
+    with on_volumes(processes=False) as cluster:
         recovery_paths(cluster, Links(cluster))
 
 
 def copies():
-    with one_region() as cluster:
+    with c.Cluster("sh", shards=1) as cluster:
         cluster.run("user", "create", "alice", "--home", "sh")
         torn_write_ahead_log(cluster)
         cluster.down()
@@ -307,11 +266,5 @@ def copies():
         copy_beside_running_original(cluster)
 
 
-def main():
-    parts = {"links": links, "copies": copies}
-    for name in sys.argv[1:] or parts:
-        parts[name]()
-
-
 if __name__ == "__main__":
-    main()
+    c.main(alone=(links, copies))

@@ -4,7 +4,7 @@ whatever dies meanwhile; every region knows, a restart changes nothing, and the 
 import collections
 import os
 
-import cluster as c
+import harness as c
 
 USERS = 12
 GROUPS = 3
@@ -16,15 +16,6 @@ REFUSED = 23
 
 def name(number):
     return f"user{number}"
-
-
-def refused(cluster, code, words, *args):
-    try:
-        cluster.run(*args)
-    except c.CommandFailed as failed:
-        c.check(failed.exit_code == code and words in failed.stderr, f"{args}: {failed}")
-        return
-    raise AssertionError(f"{args}: was not refused")
 
 
 def homes(cluster, noun="user", key="users"):
@@ -45,8 +36,7 @@ def orders(cluster, region):
 
 
 def kill_and_wait(cluster, region):
-    pid = cluster.kill("region", region)
-    cluster.restarted("region", region, None, pid)
+    cluster.crash(region)
     c.wait_for(f"{region} serves", lambda: all(
         r["ready"] for r in cluster.json("status")["regions"] if r["region"] == region))
 
@@ -56,21 +46,21 @@ def history(cluster, kind):
 
 
 def check_bad_input(cluster):
-    refused(cluster, BAD_REQUEST, "no region nowhere", "region", "drain", "nowhere", "--to", "hk")
-    refused(cluster, BAD_REQUEST, "no region nowhere", "region", "drain", "sh", "--to", "hk,nowhere")
-    refused(cluster, BAD_REQUEST, "to itself", "region", "drain", "sh", "--to", "hk, sh")
-    refused(cluster, BAD_REQUEST, "name the regions", "region", "drain", "sh", "--to", ",")
+    cluster.refused(BAD_REQUEST, "no region nowhere", "region", "drain", "nowhere", "--to", "hk")
+    cluster.refused(BAD_REQUEST, "no region nowhere", "region", "drain", "sh", "--to", "hk,nowhere")
+    cluster.refused(BAD_REQUEST, "to itself", "region", "drain", "sh", "--to", "hk, sh")
+    cluster.refused(BAD_REQUEST, "name the regions", "region", "drain", "sh", "--to", ",")
     for rate in ("fast", "-1", "200/m"):
-        refused(cluster, BAD_REQUEST, "moves per second", "region", "drain", "sh", "--to", "hk",
+        cluster.refused(BAD_REQUEST, "moves per second", "region", "drain", "sh", "--to", "hk",
                 f"--rate={rate}")
-    refused(cluster, BAD_REQUEST, "no region nowhere", "region", "block", "nowhere")
-    refused(cluster, 2, "a number from 0 on", "region", "failover", "apply", "sh", "--to", "hk", "--max-missing", "-1")
-    refused(cluster, BAD_REQUEST, "no record 99", "history", "show", "99")
+    cluster.refused(BAD_REQUEST, "no region nowhere", "region", "block", "nowhere")
+    cluster.refused(2, "a number from 0 on", "region", "failover", "apply", "sh", "--to", "hk", "--max-missing", "-1")
+    cluster.refused(BAD_REQUEST, "no record 99", "history", "show", "99")
     c.check(not cluster.json("region", "unblock", "hk")["changed"], "it never was")
     c.check(not cluster.json("region", "undrain", "hk")["changed"], "it never was")
-    refused(cluster, BAD_REQUEST, "`region drain` writes it", "region", "refill", "sh")
+    cluster.refused(BAD_REQUEST, "`region drain` writes it", "region", "refill", "sh")
     nowhere = os.path.join(cluster.root, "nowhere", "list")
-    refused(cluster, 21, "--list FILE", "region", "drain", "sh", "--to", "hk", "--list", nowhere)
+    cluster.refused(21, "--list FILE", "region", "drain", "sh", "--to", "hk", "--list", nowhere)
     c.check(orders(cluster, "sh") == {}, "without its list nothing is ordered")
     c.check(cluster.json("history")["history"] == [], "and nothing was done")
 
@@ -83,19 +73,19 @@ def drain(cluster):
     c.check(homes(cluster)["sh"] > 0, "it was killed half-way")
     # What was ordered stands.
     c.check(orders(cluster, "sh")["drain"]["to"] == ["hk", "ca"], "it is drained")
-    refused(cluster, REFUSED, "is drained to hk, ca by", "user", "create", "newcomer", "--home", "sh")
-    refused(cluster, REFUSED, "is drained to hk, ca by", "region", "drain", "sh", "--to", "hk")
+    cluster.refused(REFUSED, "is drained to hk, ca by", "user", "create", "newcomer", "--home", "sh")
+    cluster.refused(REFUSED, "is drained to hk, ca by", "region", "drain", "sh", "--to", "hk")
     kill_and_wait(cluster, "sh")
     c.check("drain" in orders(cluster, "sh"), "the order outlives the daemon")
-    refused(cluster, REFUSED, "is drained to hk, ca by", "region", "drain", "hk", "--to", "sh")
+    cluster.refused(REFUSED, "is drained to hk, ca by", "region", "drain", "hk", "--to", "sh")
 
     done = cluster.json("region", "drain", "sh", "--to", "hk,ca", "--rate", "0", timeout=180)
     c.check(done["left"] == 0 and done["moved"] > 0, done)
     c.wait_for("nobody is left", lambda: homes(cluster)["sh"] == 0 and homes(cluster, "group", "groups")["sh"] == 0)
     c.check(sum(homes(cluster).values()) == USERS + sum(LOCALS.values()) and len(homes(cluster)) == 2, homes(cluster))
     cluster.run("verify")  # all regions know
-    refused(cluster, REFUSED, "sh is drained", "user", "migrate", name(0), "--to", "sh")
-    refused(cluster, REFUSED, "choose another successor", "region", "failover", "plan", "ca",
+    cluster.refused(REFUSED, "sh is drained", "user", "migrate", name(0), "--to", "sh")
+    cluster.refused(REFUSED, "choose another successor", "region", "failover", "plan", "ca",
             "--to", "sh")
     return done
 
@@ -114,7 +104,7 @@ def check_history(cluster, done):
 
 
 def undrain(cluster, before):
-    refused(cluster, REFUSED, "`homeport region undrain sh` first", "region", "refill", "sh")
+    cluster.refused(REFUSED, "`homeport region undrain sh` first", "region", "refill", "sh")
     c.check(cluster.json("region", "undrain", "sh")["changed"], "undrained")
     c.check(orders(cluster, "sh") == {}, "it is as the others")
     first = cluster.start("region", "refill", "sh", "--rate", "1/s")
@@ -138,8 +128,7 @@ def lifted_meanwhile(cluster):
     c.wait_for("somebody has moved", lambda: homes(cluster)["hk"] < before)
     c.check(cluster.json("region", "undrain", "hk")["changed"], "it was drained")
     c.check(running.wait(timeout=60) == REFUSED, "it ended")
-    with open(f"{cluster.root}/region.err") as err:
-        said = err.read()
+    said = running.said()
     c.check("hk was undrained by " in said, said)
     record = history(cluster, "drain")[-1]
     c.check(record["state"] == "stopped" and any("was undrained by" in line for line in record["lines"]), record)
@@ -154,14 +143,14 @@ def block(cluster):
     c.check(blocked["changed"] and sorted(blocked["told"]) == ["ca", "hk", "sh"], blocked)
     c.check("block" in orders(cluster, "hk"), "status says so")
     for via in ("sh", "hk", "ca"):
-        refused(cluster, UNAVAILABLE, "hk is blocked by", "send", "--from", at_hk, "--to", "newcomer", "x",
+        cluster.refused(UNAVAILABLE, "hk is blocked by", "send", "--from", at_hk, "--to", "newcomer", "x",
                 "--via", via, "--timeout", "2")
-    refused(cluster, REFUSED, "hk is blocked by", "user", "migrate", "newcomer", "--to", "hk")
+    cluster.refused(REFUSED, "hk is blocked by", "user", "migrate", "newcomer", "--to", "hk")
     cluster.run("send", "--from", "newcomer", "--to", at_hk, "it waits")
     again = cluster.json("region", "block", "hk")
     c.check(not again["changed"] and sorted(again["told"]) == ["ca", "hk", "sh"], again)
     kill_and_wait(cluster, "hk")
-    refused(cluster, UNAVAILABLE, "hk is blocked by", "send", "--from", at_hk, "--to", "newcomer", "x",
+    cluster.refused(UNAVAILABLE, "hk is blocked by", "send", "--from", at_hk, "--to", "newcomer", "x",
             "--via", "hk", "--timeout", "2")
     c.check(cluster.json("region", "unblock", "hk")["changed"], "unblocked")
     cluster.run("send", "--from", at_hk, "--to", "newcomer", "x")
@@ -170,7 +159,7 @@ def block(cluster):
 
 
 def main():
-    with c.Cluster() as cluster:
+    with c.Cluster("sh,hk,ca") as cluster:
         check_bad_input(cluster)
         for i in range(USERS):
             cluster.run("user", "create", name(i), "--home", "sh")

@@ -4,40 +4,34 @@ import contextlib
 import http.client
 import re
 
-from harness import api
-import cluster as c
-from chat_cluster import (NUMBERS, ChatCluster, Client, Stream, await_log, becomes, main, same,
-                          texts)
+import harness as c
+from harness import NUMBERS, Client, Stream, api, becomes, same, texts
 from token_world import check_ends
 
 
 class Edge:
     def __init__(self, cluster, *options, config=None, listen="127.0.0.1:0"):
         self.cluster = cluster
-        self.process = cluster.spawn([cluster.bin + "d", "--config", config or cluster.config_file,
-                                      "--role", "edge", "--api", listen,
-                                      "--http", "127.0.0.1:0", *options])
-        line = await_log(self.process, r"edge_started.*\n")[0]
+        self.process = cluster.start_daemon("--role", "edge", "--api", listen,
+                                            "--http", "127.0.0.1:0", *options, config=config)
+        line = self.process.await_log(r"edge_started.*\n")[0]
         self.api, self.http = (re.search(rf"\b{key}=(\S+)", line)[1] for key in ("api", "http"))
         becomes(self.regions_up, len(cluster.regions.split(",")))
         same(self.fetch("/readyz")[0], 200)
 
     def fetch(self, path):
-        with contextlib.closing(api.Api(self.http, tls=self.cluster.tls).connection) as connection:
-            connection.request("GET", path)
-            response = connection.getresponse()
-            return response.status, response.read().decode()
+        return self.cluster.fetch(self.http, path)
 
     def regions_up(self):
-        return int(re.search(r"(?m)^homeport_edge_regions_up (\d+)", self.fetch("/metrics")[1])[1])
+        return self.cluster.metric(self.http, "homeport_edge_regions_up")
 
     def listens(self):
-        with contextlib.suppress(ConnectionError):
+        with contextlib.suppress(OSError):
             return self.client()("hello")
 
     def client(self, token=None, kind=Client):
         """Returns a client that fails on MOVED, which an edge must never return."""
-        return kind(self.api, self.cluster.tls, token, retried=(429, 503))
+        return kind(self.api, self.cluster.tls(), token or self.cluster.service, retried=(429, 503))
 
 
 class Listener:
@@ -70,7 +64,7 @@ def talk(client, sender, listener, text):
 
 # ---- the stories that share a cluster
 
-def plain(cluster):
+def relays(cluster):
     edge = Edge(cluster, "--region", "hk")
     for client in (edge.client(), edge.client(kind=Stream)):
         account = client("create", kind="user", name="local" + next(NUMBERS))["account"]
@@ -126,45 +120,43 @@ def bad_options(cluster):
     for words, options in (("--api", listen[2:]), ("--http", listen[:2]),
                            ("--gateway", (*listen, "--gateway", "tcp://127.0.0.1:0")),
                            ("no such region", (*listen, "--region", "nowhere"))):
-        process = cluster.spawn([cluster.bin + "d", "--config", cluster.config_file,
-                                 "--role", "edge", *options])
+        process = cluster.start_daemon("--role", "edge", *options)
         c.check(process.wait(60) > 0 and words in process.err.read_text(), process.err.read_text())
+
+
+def rights(cluster):
+    """The edge's own certificate gives its clients no rights."""
+    edge = Edge(cluster)
+    service = edge.client()
+    ann, ben = service.user("ann"), service.user("ben", "hk")
+    cluster.settle()
+    hers, his = cluster.token(ann.name), cluster.token(ben.name)
+    listener = Listener(edge, ben, his)
+    for client in (edge.client(hers), edge.client(hers, Stream)):
+        client.send(ann, "hello", to=ben)
+        listener.expect("hello")
+        for route in ("conversations", "export", "delete_user", "presence"):
+            client.refused(403, "", route, user=ben)
+        client.refused(403, "", "feed")
+        client.refused(403, "", "create_group", name="hers", owner=ann)
+    for token in (None, hers[:-10]):
+        Client(edge.api, cluster.tls(), token).refused(401, "", "conversations", user=ann)
+    with contextlib.suppress(OSError, http.client.HTTPException):
+        status, _ = Client(edge.api, token=hers).call("conversations", user=ann)
+        c.check(status in (401, 403), f"clear text gets the status {status}")
+
+    cluster.move(ben, "sh")
+    talk(service, ann, listener, "after the move")
+    idle = edge.client(his, Stream)
+    service("revoke", user=ben)
+    check_ends(idle.socket, "revoked")
+    edge.client(his).refused(401, "", "conversations", user=ben)
 
 
 # ---- the stories with a cluster of their own
 
-def secure():
-    """The edge's own certificate gives its clients no rights."""
-    with ChatCluster("--secure") as cluster:
-        edge = Edge(cluster)
-        service = edge.client(cluster.service)
-        ann, ben = service.user("ann"), service.user("ben", "hk")
-        cluster.settle()
-        hers, his = cluster.token(ann.name), cluster.token(ben.name)
-        listener = Listener(edge, ben, his)
-        for client in (edge.client(hers), edge.client(hers, Stream)):
-            client.send(ann, "hello", to=ben)
-            listener.expect("hello")
-            for route in ("conversations", "export", "delete_user", "presence"):
-                client.refused(403, "", route, user=ben)
-            client.refused(403, "", "feed")
-            client.refused(403, "", "create_group", name="hers", owner=ann)
-        for token in (None, hers[:-10]):
-            edge.client(token).refused(401, "", "conversations", user=ann)
-        with contextlib.suppress(OSError, http.client.HTTPException):
-            status, _ = Client(edge.api, token=hers).call("conversations", user=ann)
-            c.check(status in (401, 403), f"clear text gets the status {status}")
-
-        cluster.move(ben, "sh")
-        talk(service, ann, listener, "after the move")
-        idle = edge.client(his, Stream)
-        service("revoke", user=ben)
-        check_ends(idle.socket, "revoked")
-        edge.client(his).refused(401, "", "conversations", user=ben)
-
-
 def promotion():
-    with ChatCluster("--nodes", 3, regions="sh") as cluster:
+    with c.Cluster("sh", api_rate=0) as cluster:
         edge = Edge(cluster)
         client = edge.client()
         ann, listener = client.user("ann"), Listener(edge, client.user("ben"))
@@ -174,7 +166,7 @@ def promotion():
 
 def failover():
     """A WebSocket outlives the failure of the edge's own region, and reconnects at its return."""
-    with ChatCluster() as cluster:
+    with c.Cluster() as cluster:
         edge = Edge(cluster)
         client = edge.client()
         ann, listener = client.user("ann"), Listener(edge, client.user("ben"))
@@ -201,5 +193,7 @@ def failover():
         client.send(ann, "after the restart", to=listener.user)
 
 
+SHARED = (relays, moves, edge_dies, bad_options, rights)
+
 if __name__ == "__main__":
-    main((plain, moves, edge_dies, bad_options), (secure, promotion, failover))
+    c.main(SHARED, (promotion, failover))

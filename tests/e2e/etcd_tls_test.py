@@ -10,23 +10,29 @@ import pathlib
 import re
 import shutil
 import ssl
-import sys
 
-import cluster as c
+import harness as c
+from harness import replace_file
 from harness.etcd import MEMBERS, Etcd
 from outside_ca import OutsideCa
-from tls_probes import replace_file
 
 
-class EtcdCluster(c.Cluster):
-    """It is created but not started. Its etcd runs, and requires a client certificate."""
+@contextlib.contextmanager
+def cluster_and_store():
+    """The cluster is not started. It has single daemons, which take their epochs from etcd."""
+    if shutil.which("etcd") is None:
+        c.skip("no etcd here: apt-get install etcd-server")
+    with c.Cluster(nodes=0, shards=1, restart=False, up=False) as cluster:
+        store = Store(cluster)
+        with store.etcd:
+            yield cluster, store
 
-    def __init__(self):
-        if shutil.which("etcd") is None:
-            c.skip("no etcd here: apt-get install etcd-server")
-        super().__init__(regions="sh,hk", up=False, options=("--no-restart",))
-        self.run("init", "--regions", self.regions, "--shards", 1)
-        self.config_file = pathlib.Path(self.data, "cluster.toml")
+
+class Store:
+    """An etcd that requires a client certificate."""
+
+    def __init__(self, cluster):
+        self.cluster, self.root, self.config_file = cluster, cluster.root, cluster.config_file
         self.ca = OutsideCa(pathlib.Path(self.root, "ca"))
         server, client = self.ca.issue("server"), self.ca.issue("client")
         self.access = {"ca_file": self.ca.root, **certificate_keys(client)}
@@ -35,12 +41,6 @@ class EtcdCluster(c.Cluster):
         self.etcd = Etcd(self.root, ("--cert-file", f"{server}.crt", "--key-file", f"{server}.key",
                                      "--trusted-ca-file", self.ca.root, "--client-cert-auth"),
                          "https")
-
-    def __exit__(self, *failure):
-        try:
-            super().__exit__(*failure)
-        finally:
-            self.etcd.__exit__()
 
     def configure(self, **changes):
         """Writes [coordination] with the keys of `access` and the changes. None removes a key."""
@@ -69,7 +69,7 @@ class EtcdCluster(c.Cluster):
     def await_store(self):
         def is_whole():
             with contextlib.suppress(c.CommandFailed):
-                members = self.json("coordination", "status")["members"]
+                members = self.cluster.json("coordination", "status")["members"]
                 return [member["up"] for member in members] == [True] * MEMBERS
 
         c.wait_for("every member of etcd is up", is_whole)
@@ -78,7 +78,7 @@ class EtcdCluster(c.Cluster):
         """Checks that a command fails under the changed keys, and says why."""
         def says_why():
             try:
-                self.run("coordination", "list", "--timeout", 2)
+                self.cluster.run("coordination", "list", "--timeout", 2)
             except c.CommandFailed as failed:
                 print(failed.stderr.strip(), flush=True)
                 # On a busy machine the command may give up before etcd has refused it.
@@ -90,15 +90,15 @@ class EtcdCluster(c.Cluster):
         self.configure()
 
     def serve(self):
-        self.up()
-        self.run("user", "create", "alice", "--home", "sh")
-        self.run("user", "create", "bob", "--home", "hk")
-        self.run("verify")
-        self.run("send", "--from", "alice", "--to", "bob", "hello")
+        self.cluster.up()
+        self.cluster.run("user", "create", "alice", "--home", "sh")
+        self.cluster.run("user", "create", "bob", "--home", "hk")
+        self.cluster.run("verify")
+        self.cluster.run("send", "--from", "alice", "--to", "bob", "hello")
         c.wait_for("both daemons have written to etcd", lambda: len(self.rows("epochs/")) == 2)
 
     def rows(self, prefix):
-        return self.json("coordination", "list", prefix)["rows"]
+        return self.cluster.json("coordination", "list", prefix)["rows"]
 
     def restart_etcd(self):
         for member in range(MEMBERS):
@@ -113,58 +113,58 @@ def certificate_keys(stem):
 
 
 def certificates():
-    with EtcdCluster() as cluster:
-        cluster.access |= {"fence": "lease"}
-        cluster.configure()
-        cluster.await_store()
+    with cluster_and_store() as (cluster, store):
+        store.access |= {"fence": "lease"}
+        store.configure()
+        store.await_store()
         other = OutsideCa(pathlib.Path(cluster.root, "other"))
         untrusted = "SSL certificate problem"
         rejected = "alert (bad certificate|certificate required|unknown ca)"
-        cluster.check_reason(untrusted, ca_file=None)
-        cluster.check_reason(untrusted, ca_file=other.root)
-        cluster.check_reason("missing.crt", ca_file="missing.crt")
-        cluster.check_reason(rejected, cert_file=None, key_file=None)
-        cluster.check_reason(rejected, **certificate_keys(other.issue("client")))
-        cluster.serve()
-        c.check(len(cluster.rows("leases/")) == 2, "both regions hold their leases over TLS")
+        store.check_reason(untrusted, ca_file=None)
+        store.check_reason(untrusted, ca_file=other.root)
+        store.check_reason("missing.crt", ca_file="missing.crt")
+        store.check_reason(rejected, cert_file=None, key_file=None)
+        store.check_reason(rejected, **certificate_keys(other.issue("client")))
+        store.serve()
+        c.check(len(store.rows("leases/")) == 2, "both regions hold their leases over TLS")
 
 
 def users():
-    with EtcdCluster() as cluster:
+    with cluster_and_store() as (cluster, store):
         for user in ("root", "homeport", "nobody"):
-            cluster.ask_etcd("auth/user/add", {"name": user, "password": f"{user} secret"})
-            cluster.ask_etcd("auth/role/add", {"name": user})
-            cluster.ask_etcd("auth/user/grant", {"user": user, "role": user})
+            store.ask_etcd("auth/user/add", {"name": user, "password": f"{user} secret"})
+            store.ask_etcd("auth/role/add", {"name": user})
+            store.ask_etcd("auth/user/grant", {"user": user, "role": user})
         every_key = {"permType": "READWRITE", "key": "AA==", "range_end": "AA=="}
-        cluster.ask_etcd("auth/role/grant", {"name": "homeport", "perm": every_key})
+        store.ask_etcd("auth/role/grant", {"name": "homeport", "perm": every_key})
 
         def password_file(name, text):
             replace_file(pathlib.Path(cluster.data, name), text)
             return name  # It is relative to cluster.toml.
 
-        cluster.access |= {"user": "homeport",
-                           "password_file": password_file("password", "homeport secret\n")}
-        cluster.configure()
-        cluster.await_store()  # The credentials may be configured before etcd asks for them.
-        cluster.ask_etcd("auth/enable", {})
+        store.access |= {"user": "homeport",
+                         "password_file": password_file("password", "homeport secret\n")}
+        store.configure()
+        store.await_store()  # The credentials may be configured before etcd asks for them.
+        store.ask_etcd("auth/enable", {})
 
-        cluster.check_reason("user name is empty", user=None, password_file=None)
-        cluster.check_reason("invalid user ID or password",
-                             password_file=password_file("wrong", "wrong\n"))
-        cluster.check_reason("missing.txt", password_file="missing.txt")
-        cluster.check_reason("store failed: .*permission denied", user="nobody",
-                             password_file=password_file("nobody", "nobody secret"))
+        store.check_reason("user name is empty", user=None, password_file=None)
+        store.check_reason("invalid user ID or password",
+                           password_file=password_file("wrong", "wrong\n"))
+        store.check_reason("missing.txt", password_file="missing.txt")
+        store.check_reason("store failed: .*permission denied", user="nobody",
+                           password_file=password_file("nobody", "nobody secret"))
         # With users, etcd's HTTP API refuses every client certificate that has a common name.
-        cluster.check_reason("CommonName",
-                             **certificate_keys(cluster.ca.issue("named", subject="/CN=homeport")))
-        cluster.serve()
+        store.check_reason("CommonName",
+                           **certificate_keys(store.ca.issue("named", subject="/CN=homeport")))
+        store.serve()
 
         # A new password ends the daemons' tokens. They read the file again when they log in.
-        root = cluster.ask_etcd("auth/authenticate", {"name": "root", "password": "root secret"})
-        cluster.ask_etcd("auth/user/changepw", {"name": "homeport", "password": "another"},
-                         root["token"])
+        root = store.ask_etcd("auth/authenticate", {"name": "root", "password": "root secret"})
+        store.ask_etcd("auth/user/changepw", {"name": "homeport", "password": "another"},
+                       root["token"])
         password_file("password", "another\n")
-        cluster.restart_etcd()
+        store.restart_etcd()
 
         # The surviving daemon learns of a failover only from etcd.
         cluster.kill_region("sh")
@@ -177,6 +177,4 @@ def users():
 
 
 if __name__ == "__main__":
-    for story in sys.argv[1:] or ("certificates", "users"):
-        globals()[story]()
-        print(f"ok: {story}", flush=True)
+    c.main(alone=(certificates, users))

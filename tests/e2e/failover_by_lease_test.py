@@ -1,15 +1,6 @@
 """A region dies, and nobody is there: the others go on for it once its lease has been over for some time."""
 
-import cluster as c
-
-
-def with_leases(cluster):
-    path = f"{cluster.data}/cluster.toml"
-    with open(path) as config:
-        text = config.read()
-    with open(path, "w") as config:
-        config.write(text.replace("[coordination]\n",
-                                  '[coordination]\nfence = "lease"\nlease_seconds = 3\nfailover_seconds = 5\n'))
+import harness as c
 
 
 def failover_with(cluster, count):
@@ -19,10 +10,9 @@ def failover_with(cluster, count):
 
 
 def main():
-    with c.Cluster(up=False) as cluster:
-        cluster.run("init", "--shards", 4)
-        with_leases(cluster)
-        cluster.run("up", "--detach", "--processes", "--no-restart", timeout=180)
+    with c.Cluster("sh,hk,ca", shards=4, restart=False, up=False) as cluster:
+        cluster.replace("[coordination]\n", '[coordination]\nfence = "lease"\nlease_seconds = 3\nfailover_seconds = 5\n')
+        cluster.up()
         cluster.run("user", "create", "alice", "--home", "sh")
         cluster.run("user", "create", "anna", "--home", "sh")
         cluster.run("user", "create", "bob", "--home", "ca")

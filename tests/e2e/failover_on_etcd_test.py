@@ -5,7 +5,7 @@ import os
 import re
 import shutil
 
-import cluster as c
+import harness as c
 from harness.etcd import MEMBERS, Etcd
 
 
@@ -33,10 +33,9 @@ def home(cluster, user):
 def main():
     if shutil.which("etcd") is None:
         c.skip("no etcd here: apt-get install etcd-server")
-    with c.Cluster(up=False) as cluster, Etcd(cluster.root) as etcd:
-        cluster.run("init", "--shards", 2)
+    with c.Cluster("sh,hk,ca", restart=False, up=False) as cluster, Etcd(cluster.root) as etcd:
         use(cluster, etcd)
-        cluster.run("up", "--detach", "--processes", "--no-restart", timeout=180)
+        cluster.up()
         c.check(members_up(cluster) == [True] * MEMBERS, "all are there")
         cluster.run("user", "create", "alice", "--home", "sh")
         cluster.run("user", "create", "bob", "--home", "ca")

@@ -1,123 +1,15 @@
 """A whole region is killed and another goes on for it: its users are served there, by the same clients, with all that
 was acknowledged and replicated, once each. Then a region of which only the daemon died: nothing at all is missing."""
 
-import collections
-import itertools
-import json
-import os
-import signal
 import socket
-import subprocess
-import threading
 
-import api_cluster
-import cluster as c
+import harness as c
 
 BAD_REQUEST = 18
 UNAVAILABLE = 19
 REFUSED = 23
 SHARDS = 4
-HOMES = {"sh": ["alice", "anna"], "hk": ["bob"], "ca": ["carol", "claire"]}
-USERS = [user for users in HOMES.values() for user in users]
-
-
-def home_of(user):
-    return next(region for region, users in HOMES.items() if user in users)
-
-
-class Talker(threading.Thread):
-    """One user who sends numbered messages to all, each with a retry until it is answered or given up."""
-
-    batches = itertools.count()  # no text is sent twice
-
-    def __init__(self, cluster, user):
-        super().__init__(daemon=True)  # it does not outlive a test that fails
-        self.cluster = cluster
-        self.user = user
-        self.batch = next(self.batches)
-        self.stop = threading.Event()
-        self.acknowledged = []
-        self.unknown = []
-        self.failed = None
-
-    def run(self):
-        for n in range(1_000_000):
-            if self.stop.is_set():
-                return
-            what = (USERS[n % len(USERS)], f"{self.user}:{self.batch}:{n}")
-            try:
-                self.cluster.run("send", "--from", self.user, "--to", *what, "--via", "hk", "--timeout", "3")
-                self.acknowledged.append(what)
-            except c.CommandFailed as failed:
-                if "NO_QUORUM" not in failed.stderr and "UNAVAILABLE" not in failed.stderr:
-                    self.failed = failed
-                    return
-                self.unknown.append(what)
-
-
-class Listener(threading.Thread):
-    """`homeport chat` of one user: reads whatever comes, for as long as it runs."""
-
-    def __init__(self, cluster, user):
-        super().__init__(daemon=True)
-        self.seen = []
-        self.process = subprocess.Popen(
-            cluster.command(["chat", user, "--to", "bob", "--output", "json"]), stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE)
-
-    def run(self):
-        for line in self.process.stdout:
-            self.seen.append(json.loads(line)["text"])
-
-    def end(self):
-        self.process.stdin.close()
-        self.process.wait(timeout=120)
-        self.join(60)
-
-
-class Traffic:
-    """Everybody talks. What must be there: all that a home acknowledged which lives, and all that was replicated."""
-
-    def __init__(self, cluster):
-        self.cluster = cluster
-        self.must = collections.defaultdict(set)
-        self.may = collections.defaultdict(set)
-        self.talkers = []
-
-    def start(self, users):
-        self.talkers = [Talker(self.cluster, user) for user in users]
-        for talker in self.talkers:
-            talker.start()
-        self.go_on()
-
-    def go_on(self):
-        """Until each has sent some more."""
-        wanted = [len(t.acknowledged) + 5 for t in self.talkers]
-        c.wait_for("they talk", lambda: all(
-            len(t.acknowledged) >= n or t.failed for t, n in zip(self.talkers, wanted)), 120)
-        for talker in self.talkers:
-            c.check(talker.failed is None, f"sending failed: {talker.failed}")
-
-    def end(self, lost_home=None):
-        """`lost_home`: what it acknowledged in this time may be missing."""
-        for talker in self.talkers:
-            talker.stop.set()
-        for talker in self.talkers:
-            talker.join(120)
-            into = self.may if home_of(talker.user) == lost_home else self.must
-            for receiver, text in talker.acknowledged:
-                into[receiver].add(text)
-            for receiver, text in talker.unknown:
-                self.may[receiver].add(text)
-
-    def check(self):
-        for user in USERS:
-            def texts(u=user):
-                return [b.decode() for _, b in self.cluster.inbox(u)[0]]
-            c.wait_for(f"all that was acknowledged is with {user}", lambda u=user: self.must[u] <= set(texts(u)), 60)
-            inbox = texts()
-            c.check(len(inbox) == len(set(inbox)), f"{user} has something twice")
-            c.check(set(inbox) <= self.must[user] | self.may[user], f"{user} has what nobody sent")
+HOMES = {"alice": "sh", "anna": "sh", "bob": "hk", "carol": "ca", "claire": "ca"}
 
 
 def region(cluster, name):
@@ -153,28 +45,22 @@ def aborted(cluster):
     """It waits for a region that stands still, outlives the command that ordered it, and is aborted."""
     apply = cluster.start("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh", "--wait", "6")
     c.wait_for("it begins", lambda: cluster.json("region", "failover", "status")["attempt"])
-    ca = cluster.find("region", "ca")["pid"]
-    c.check(ca > 0, "ca runs")
-    os.kill(ca, signal.SIGSTOP)
-    try:
+    with c.paused(*cluster.pids("ca")):
         c.check(apply.wait(120) == UNAVAILABLE, "the command gives up")
         c.check([r["state"] for r in failovers(cluster)] == ["running"], failovers(cluster))
         cluster.run("region", "failover", "abort")
         c.check([r["state"] for r in failovers(cluster)] == ["stopped"], failovers(cluster))
-    finally:
-        os.kill(ca, signal.SIGCONT)
 
 
 def killed_region(cluster, traffic):
     """Its machines are gone: daemon and replicas."""
-    traffic.start(USERS)
-    traffic.end()
+    traffic.start()
+    traffic.stop()
     c.wait_for("all is replicated", cluster.equal)
-    alice = Listener(cluster, "alice")
-    alice.start()
-    c.wait_for("she hears", lambda: traffic.must["alice"] <= set(alice.seen))
+    alice = c.Listener(traffic, "alice")
+    alice.check()
 
-    traffic.start([u for u in USERS if home_of(u) != "sh"])
+    traffic.start([u for u in HOMES if HOMES[u] != "sh"])
     cluster.kill_region("sh")
     plan = cluster.json("region", "failover", "plan", "sh", "--to", "hk")
     c.check(not plan["dead"][0]["answers"] and plan["dead"][0]["replicas_up"] == 0, plan)
@@ -185,17 +71,15 @@ def killed_region(cluster, traffic):
     c.check(done["takeover"] == 1 and done["missing"] == 0, done)
     verified = cluster.json("region", "failover", "verify", "sh")
     c.check(verified["well"] and verified["heir"] == "hk", verified)
-    traffic.go_on()
-    traffic.end()
+    traffic.flows("after the failover")
+    traffic.stop()
 
     # Her home is hk now, for new clients and for the one that ran all the time.
-    HOMES["hk"] += HOMES.pop("sh")
     c.check(cluster.json("user", "show", "alice", "--via", "ca")["home"] == "hk", "she lives there")
-    traffic.start(USERS)
-    traffic.end()
+    traffic.start()
+    traffic.stop()
     traffic.check()
-    c.wait_for("the client that ran all the time has all", lambda: traffic.must["alice"] <= set(alice.seen), 90)
-    c.check(len(alice.seen) == len(set(alice.seen)), "and nothing twice")
+    alice.check()
     alice.end()
     dead = region(cluster, "sh")["dead"]
     c.check(dead["takeover"] == 1 and dead["heir"] == "hk" and not dead["tail_known"], f"status says so: {dead}")
@@ -212,20 +96,19 @@ def killed_region(cluster, traffic):
 
 def killed_daemon(cluster, traffic):
     """Only its daemon died, in the middle of its work: what its replicas have is brought over, so nothing is missing."""
-    traffic.start(USERS)
+    traffic.start()
     cluster.kill_region("ca", replicas=False)
     plan = cluster.json("region", "failover", "plan", "ca", "--to", "hk")
     c.check(plan["dead"][0]["recoverable"] and plan["drains_first"], plan)
     done = cluster.json("region", "failover", "apply", "ca", "--to", "hk", "--confirm=ca")
     c.check(done["takeover"] == 2 and done["missing"] == 0, done)
-    traffic.go_on()
-    traffic.end()
-    HOMES["hk"] += HOMES.pop("ca")
+    traffic.flows("after the failover")
+    traffic.stop()
     traffic.check()
 
 
 def serves_clients(cluster, name):
-    host, port = api_cluster.of(cluster, "api", name).rsplit(":", 1)
+    host, port = cluster.address(name).rsplit(":", 1)
     try:
         socket.create_connection((host, int(port)), 5).close()
         return True
@@ -243,12 +126,8 @@ def started_again(cluster):
 
 
 def main():
-    with c.Cluster(up=False) as cluster:
-        # What dies stays dead.
-        cluster.run("up", "--detach", "--processes", "--no-restart", "--shards", SHARDS, timeout=180)
-        for user in USERS:
-            cluster.run("user", "create", user, "--home", home_of(user))
-        traffic = Traffic(cluster)
+    with c.Cluster("sh,hk,ca", shards=SHARDS, restart=False) as cluster:
+        traffic = c.Traffic(cluster, HOMES, HOMES, ordered=False, native=["alice", "carol"])
         for part in (bad_input, killed_region, killed_daemon, started_again):
             part(*((cluster, traffic) if part in (killed_region, killed_daemon) else (cluster,)))
             print(f"ok: {part.__name__}", flush=True)

@@ -1,7 +1,7 @@
 """A request that is not carried out does not report success, and a process ends only for a reason
 that it logs.
 
-    false_success_test.py [requests] [authority] [signals]
+    false_success_test.py [STORY...]
 """
 
 import json
@@ -11,12 +11,9 @@ import resource
 import signal
 import socket
 import subprocess
-import sys
 from pathlib import Path
 
-from harness import api
-import cluster as c
-from directories_test import Daemon, config_of, one_region, texts
+import harness as c
 
 REFUSED = 23
 
@@ -50,14 +47,14 @@ def reused_message_ids(cluster):
     check_only_retries_succeed()
     cluster.run("send", "--from", "cat", "--id", 1, "--to", "ann", "each user has their own ids")
     c.wait_for("all regions are equal", cluster.equal)
-    c.wait_for("ben receives the message", lambda: any(texts(cluster, "ben")))
-    sent = [text for text in texts(cluster, "ben") + texts(cluster, "cat") if text]
+    c.wait_for("ben receives the message", lambda: any(cluster.texts("ben")))
+    sent = [text for text in cluster.texts("ben") + cluster.texts("cat") if text]
     c.check(sent == ["hello"], f"only the first message was sent: {sent}")
 
 
 def reused_command_ids(cluster):
     dan, eve = create_users(cluster, dan="sh", eve="sh")
-    gateway = api.Api(config_of(cluster)["region"][0]["api"])
+    gateway = cluster.api("sh")
     commands = [("POST", "profile", {"profile": [{"name": "city", "value": "Oslo"}]}),
                 ("POST", "profile", {"profile": [{"name": "city", "value": "Rome"}]}),
                 ("POST", "devices", {"install": "3", "name": "tablet"}),
@@ -118,7 +115,7 @@ def blocks_and_groups(cluster, home):
     cluster.run("group", "add", *by_pest)
     cluster.run("group", "transfer", *by_pest)
     contact("block")
-    c.check("unwanted" not in texts(cluster, victim), "the blocked user reached the blocker")
+    c.check("unwanted" not in cluster.texts(victim), "the blocked user reached the blocker")
     cluster.run("group", "leave", group, "--user", pest)
     cluster.run("group", "leave", group, "--user", victim)
     c.check(not members(cluster, group), "an owner who is the last member can leave")
@@ -127,10 +124,10 @@ def blocks_and_groups(cluster, home):
 # ---- authority
 
 def what_operators_change(cluster):
-    status = cluster.json("status") if cluster.find("all", "hk")["pid"] else {"regions": []}
+    status = cluster.json("status") if cluster.pids("hk") else {"regions": []}
     return {
         "files": set(os.listdir(cluster.data)) - {"CHANGE"},  # That file is only a lock.
-        "config": config_of(cluster),
+        "config": cluster.config(),
         "processes": cluster.processes(),
         "orders": [region.get("orders") for region in status["regions"]],
         "failovers": cluster.json("region", "failover", "status", "--via", "sh"),
@@ -148,7 +145,7 @@ def wrong_secret(cluster):
 
     def is_refused(*commands):
         wrong.write_text(Path(cluster.data, "cluster.toml").read_text().replace(
-            config_of(cluster)["secret"], "5" * 64))
+            cluster.config()["secret"], "5" * 64))
         before = what_operators_change(cluster)
         for command in commands:
             done = subprocess.run([cluster.bin, *command.split(), "--config", wrong],
@@ -199,7 +196,7 @@ def log_rotation(cluster):
     create_users(cluster, ann="sh", ben="sh")
     logs = {}
     for process in cluster.processes():
-        parts = (process["role"], process["region"], process["replica"])
+        parts = (process["role"], process["region"], process.get(process["role"]))
         name = "-".join(str(part) for part in parts if part)
         logs[process["pid"]] = Path(cluster.data, "logs", f"{name}.log")
     supervisor = json.loads(Path(cluster.data, "up.json").read_text())["supervisor"]
@@ -216,29 +213,18 @@ def log_rotation(cluster):
         c.check(has(log, "event=stopping signal=Terminated"), f"{log} does not say why it ends")
 
 
-def free_addresses(count):
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    addresses = [f"127.0.0.1:{one.getsockname()[1]}" for one in sockets]
-    for one in sockets:
-        one.close()
-    return addresses
-
-
 def gateway_rotation(cluster):
-    zeromq, address, http = free_addresses(3)
+    zeromq, address, http = (f"127.0.0.1:{port}" for port in c.free_ports(3))
     log = Path(cluster.root, "gateway.log")
 
     def serves():
-        try:
-            return api.Api(address).get("/v1/hello")[0] == 200
-        except OSError:
-            return False
+        return cluster.fetch(address, "/v1/hello")[0] == 200
 
-    with Daemon(cluster, "--region", "sh", "--role", "gateway", "--gateway", f"tcp://{zeromq}",
-                "--api", address, "--http", http, "--log-file", log) as gateway:
+    with cluster.start_daemon("--region", "sh", "--role", "gateway", "--gateway", f"tcp://{zeromq}",
+                              "--api", address, "--http", http, "--log-file", log) as gateway:
         for sent in (signal.SIGHUP, signal.SIGUSR1):
             gateway.wait_for("the gateway serves", serves)
-            rotate([log], gateway.process.pid, sent)
+            rotate([log], gateway.pid, sent)
         gateway.wait_for("the gateway still serves", serves)
 
 
@@ -249,7 +235,7 @@ def exits(cluster):
     replica = ("--region", "sh", "--role", "replica", "--replica", 1, "--log-file", log)
 
     def check_reason(daemon, pattern):
-        code = daemon.process.wait(120)
+        code = daemon.wait(120)
         text = log.read_text() if log.exists() else ""
         c.check(re.search(pattern, text), f"the log lacks {pattern} after exit {code}: {text}")
         log.unlink()
@@ -261,53 +247,42 @@ def exits(cluster):
             (signal.SIGQUIT, "event=stopping signal=Quit", 0),
             (signal.SIGABRT, "event=ended .*SIGABRT", -signal.SIGABRT),
             (signal.SIGXCPU, "event=ended .*SIGXCPU", -signal.SIGXCPU)):
-        with Daemon(cluster, *replica) as daemon:
+        with cluster.start_daemon(*replica) as daemon:
             daemon.wait_for("the replica starts", lambda: has(log, "replica_started"))
-            daemon.process.send_signal(sent)
+            daemon.send_signal(sent)
             c.check(check_reason(daemon, pattern) == code, f"the exit code after {sent.name}")
 
     broken = Path(cluster.root, "broken.toml")
     broken.write_text("shards =\n")
     for config, pattern in ((broken, "broken.toml:1"), (broken.with_stem("absent"), "absent.toml")):
-        with Daemon(cluster, *replica, config=config) as daemon:
+        with cluster.start_daemon(*replica, config=config) as daemon:
             c.check(check_reason(daemon, f"event=ended .*{pattern}") > 0, config)
-    with Daemon(cluster, "--region", "mars", "--log-file", log) as daemon:
+    with cluster.start_daemon("--region", "mars", "--log-file", log) as daemon:
         c.check(check_reason(daemon, "event=ended .*mars") > 0, "an unknown region")
-    host, port = config_of(cluster)["region"][0]["replica"][0]["http"].split(":")
-    with socket.create_server((host, int(port))), Daemon(cluster, *replica) as daemon:
+    host, port = cluster.config()["region"][0]["replica"][0]["http"].split(":")
+    with socket.create_server((host, int(port))), cluster.start_daemon(*replica) as daemon:
         c.check(check_reason(daemon, f"event=ended .*{port}") > 0, "a port that is taken")
 
 
-def two_regions():
-    return c.Cluster(processes=False, regions="sh,hk", options=("--shards", 1))
-
-
-def requests():
-    with two_regions() as cluster:
-        reused_message_ids(cluster)
-        reused_command_ids(cluster)
-        for home in ("sh", "hk"):
-            blocks_and_groups(cluster, home)
+def blocks(cluster):
+    for home in ("sh", "hk"):
+        blocks_and_groups(cluster, home)
 
 
 def authority():
-    with two_regions() as cluster:
+    """Only without TLS does the secret give authority."""
+    with c.Cluster(secure=False, shards=1) as cluster:
         create_users(cluster, ben="sh", cat="hk")
         wrong_secret(cluster)
 
 
 def signals():
-    with one_region(processes=True) as cluster:
+    with c.Cluster("sh", shards=1) as cluster:
         log_rotation(cluster)
         exits(cluster)
 
 
-def main():
-    parts = {"requests": requests, "authority": authority, "signals": signals}
-    for name in sys.argv[1:] or parts:
-        parts[name]()
-        print(f"ok: {name}", flush=True)
-
+SHARED = (reused_message_ids, reused_command_ids, blocks)
 
 if __name__ == "__main__":
-    main()
+    c.main(SHARED, (authority, signals))

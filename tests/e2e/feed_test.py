@@ -5,9 +5,8 @@ import json
 import pathlib
 import ssl
 
-import cluster as c
-from chat_cluster import (BAD_REQUEST, REFUSED, ChatCluster, await_log, becomes, forgeries, main,
-                          same)
+import harness as c
+from harness import BAD_REQUEST, REFUSED, becomes, forgeries, same
 from webhook_receiver import Receiver, is_signed, new_secret
 
 CREATED = ["message.created"]
@@ -47,9 +46,9 @@ def start_webhooks(cluster, *receivers):
     state = pathlib.Path(cluster.root, receivers[0].keys["name"])
     file = state.with_suffix(".toml")
     file.write_text("".join(receiver.table() for receiver in receivers))
-    process = cluster.spawn(cluster.command(("feed", "webhooks", file, "--state", state)))
+    process = cluster.start("feed", "webhooks", file, "--state", state)
     for receiver in receivers:
-        await_log(process, f"{receiver.keys['name']}: delivering")
+        process.await_log(f"{receiver.keys['name']}: delivering")
         c.check((state / f"{receiver.keys['name']}.cursor").exists(), "the cursor is saved")
     return process
 
@@ -158,7 +157,7 @@ def tail(cluster):
     same(by_subject(parse_lines(cluster.run("feed", "tail", "--no-follow"))),
          by_subject(client.events()[0]))
     command = ("feed", "tail", "--cursor", "now", "--cursor-file", file)
-    process = cluster.spawn(cluster.command(command))
+    process = cluster.start(*command)
     c.wait_for("the cursor is saved", file.exists)
     client.send(ann, "two\nlines", to=ben)
     becomes(lambda: bodies(parse_lines(process.out.read_bytes())), ["two\nlines"])
@@ -196,7 +195,7 @@ def webhooks(cluster):
     request = good.requests[0]
     c.check(is_signed(request, good.keys["previous_secret"]), "the previous secret signs, too")
     c.check(not is_signed(request, new_secret()), "the check notices a wrong secret")
-    await_log(process, "dead: attempt 1 ")
+    process.await_log("dead: attempt 1 ")
     dead.listen()
     becomes(lambda: [one["type"] for one in accounts.events()], ["account.updated"])
     for receiver, expected in ((flaky, ["one"] * 3 + ["二"]), (busy, ["one", "one", "二"]),
@@ -206,7 +205,7 @@ def webhooks(cluster):
     first, second, third, _ = (one.at for one in flaky.requests)
     c.check(second - first > 0.35 and third - second > 0.7, "the backoff doubles")
     c.check(busy.requests[1].at - busy.requests[0].at > 1.9, "Retry-After is honoured")
-    await_log(process, "gone: stopped.*410")
+    process.await_log("gone: stopped.*410")
     same((len(gone.requests), len(distinct(silent.events())), elsewhere.requests), (1, 1, []))
     stop(process, REFUSED)  # The exit code reports the target that is gone.
     c.check(flaky.keys["secret"][6:] not in process.err.read_text(), "no secret is logged")
@@ -276,7 +275,7 @@ def bad_webhook_files(cluster):
 
 def gap():
     """A consumer that was away for longer than the retention is told what it has missed."""
-    with ChatCluster(regions="sh", feed_retention_seconds=2) as cluster:
+    with c.Cluster("sh", feed_retention_seconds=2) as cluster:
         client, receiver = cluster.client(), Receiver("late", events=CREATED).listen()
         ann, ben = client.user("ann"), client.user("ben")
         cursor = now(cluster)
@@ -303,7 +302,7 @@ def gap():
 
 def secure():
     """The rights to read the feed, a target with TLS, and one that never responds."""
-    with ChatCluster("--secure", regions="sh") as cluster:
+    with c.Cluster("sh", api_rate=0) as cluster:
         client, issued = cluster.client(), pathlib.Path(cluster.root, "issued")
         ann, ben = client.user("ann"), client.user("ben")
         cluster.settle()
@@ -319,7 +318,7 @@ def secure():
         process = start_webhooks(cluster, trusted, unknown, slow)
         client.send(ann, "hello", to=ben)
         becomes(lambda: bodies(trusted.events()), ["hello"])
-        await_log(process, "unknown: attempt 1 .*certificate")
+        process.await_log("unknown: attempt 1 .*certificate")
         becomes(lambda: bodies(slow.events()), ["hello", "hello"], "a retry after the timeout")
         same(unknown.requests, [])
         stop(process)
@@ -335,7 +334,7 @@ class Consumers:
         self.sent, self.read = [], []
         self.receiver = Receiver("hook", events=CREATED).listen()
         start_webhooks(cluster, self.receiver)
-        self.tail = cluster.spawn(cluster.command(("feed", "tail", f"--cursor={self.start}")))
+        self.tail = cluster.start("feed", "tail", f"--cursor={self.start}")
 
     def send(self, client, when):
         for number in range(5):
@@ -362,7 +361,7 @@ class Consumers:
 
 
 def promotion():
-    with ChatCluster("--nodes", 3, regions="sh") as cluster:
+    with c.Cluster("sh", api_rate=0) as cluster:
         consumers = Consumers(cluster)
         consumers.send(cluster.client(), "at first")
         for number, client in enumerate(cluster.lose_each_zone()):
@@ -372,7 +371,7 @@ def promotion():
 
 def failover():
     """The HTTP reader's cursor is ahead of the successor, because it has read the tail."""
-    with ChatCluster("--wan") as cluster:
+    with c.Cluster(wan=True, api_rate=0) as cluster:
         consumers, sh, hk = Consumers(cluster), cluster.client("sh"), cluster.client("hk")
         consumers.send(sh, "at first")
         consumers.check(sh)
@@ -393,6 +392,8 @@ def failover():
         consumers.check(cluster.client("sh"))
 
 
+SHARED = (event_types, cursors, order_through_moves, tail, webhooks, restart, offline,
+          bad_webhook_files)
+
 if __name__ == "__main__":
-    main((event_types, cursors, order_through_moves, tail, webhooks, restart, offline,
-          bad_webhook_files), (gap, secure, promotion, failover))
+    c.main(SHARED, (gap, secure, promotion, failover))

@@ -1,7 +1,7 @@
 """Homes that follow: a user who writes from another region three times in a row lives there, and one who writes from
 two regions by turns stays."""
 
-import cluster as c
+import harness as c
 
 
 def home(cluster, user):
@@ -14,14 +14,7 @@ def write(cluster, user, via, words):
 
 
 def main():
-    with c.Cluster(up=False) as cluster:
-        cluster.run("init", "--regions", "sh,hk,ca")
-        config = f"{cluster.data}/cluster.toml"
-        with open(config) as file:
-            text = file.read()
-        with open(config, "w") as file:
-            file.write("follow_writes = 3\nfollow_stay_seconds = 0\n" + text)
-        cluster.up()
+    with c.Cluster("sh,hk,ca", follow_writes=3, follow_stay_seconds=0) as cluster:
         for user in ("alice", "bob", "carol"):
             cluster.run("user", "create", user, "--home", "sh")
         sent = []

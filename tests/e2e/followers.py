@@ -8,9 +8,8 @@ import socket
 import threading
 import time
 
+import harness as c
 from harness import api
-import api_cluster
-import cluster as c
 
 PAGE = 100  # messages
 REST = 0.2  # seconds, after "not now"
@@ -29,10 +28,11 @@ class Follower:
 
     The first answer after `loses_after` messages is lost with the connection, whatever else happens."""
 
-    def __init__(self, address, user, name, loses_after, seed):
+    def __init__(self, cluster, address, user, name, loses_after, seed):
+        self.cluster = cluster
         self.address = address
         self.user = user
-        self.device = api.register(address, user, 1)
+        self.device = api.register(cluster.api(address), user, 1)
         self.name = name
         self.snapshot = ""
         self.messages = []  # (sender bytes, body bytes)
@@ -59,10 +59,13 @@ class Follower:
                 return
 
     def live(self):
-        stream = api.WebSocket(self.address)
+        stream = api.WebSocket(self.address, tls=self.cluster.tls())
         self.stream = stream
         if stream.status == 429:
             time.sleep(REST)
+            raise api.Closed()
+        if "error" in (answer := stream.ask("auth", self.cluster.service)):
+            self.refused(answer)
             raise api.Closed()
         self.lives += 1
         self.had = len(self.messages)
@@ -105,7 +108,7 @@ class Follower:
 
     def has_acknowledged(self):
         """A home writes that down, with the time, for each 100 messages."""
-        status, page = api.Api(self.address).post("/v1/sync", {"user": self.user, "items_max": 1})
+        status, page = self.cluster.api(self.address).post("/v1/sync", {"user": self.user, "items_max": 1})
         return status == 200 and page["devices"][0]["seen_at"] > page["devices"][0]["registered_at"]
 
     def state(self, wanted):
@@ -134,26 +137,26 @@ class Followers:
     def __init__(self, cluster, wanted, seed):
         self.chance = random.Random(seed)
         self.wanted = wanted  # by name: [(sender bytes, body bytes)]
-        apis = [api_cluster.of(cluster, "api", region) for region in cluster.regions.split(",")]
+        apis = [node["api"] for node in cluster.daemons()]
         self.all = []
         self.cuts = 0
         self.stop = threading.Event()
         self.thread = threading.Thread(target=self.cut_some)
         try:
             for name in wanted:
-                self.follow(self.chance.choice(apis), name)
+                self.follow(cluster, self.chance.choice(apis), name)
             c.wait_for("all follow", lambda: all(f.snapshot or f.failure for f in self.all))
         except BaseException:
             self.end()
             raise
         self.thread.start()
 
-    def follow(self, address, name):
+    def follow(self, cluster, address, name):
         # Once it has lost an answer there is always more to come.
         most = len(self.wanted[name]) - PAGE
         c.check(most > 0, f"{name} gets only {len(self.wanted[name])} messages: use more logs")
-        user = api.create(address, "user", name)
-        self.all.append(Follower(address, user, name, self.chance.randint(1, most), self.chance.random()))
+        user = api.create(cluster.api(address), "user", name)
+        self.all.append(Follower(cluster, address, user, name, self.chance.randint(1, most), self.chance.random()))
 
     def cut_some(self):
         while not self.stop.wait(0.05):

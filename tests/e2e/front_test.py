@@ -3,18 +3,11 @@
 import json
 import re
 import socket
-import urllib.request
 
+import harness as c
 from harness import api
-import api_cluster
-import cluster as c
 
 RATE = 5  # api_rate: of one address, all connections together, ten times that
-
-
-def metric(cluster, name, region="sh"):
-    text = urllib.request.urlopen(f"http://{api_cluster.http_of(cluster, region)}/metrics", timeout=10).read().decode()
-    return sum(float(line.rsplit(" ", 1)[1]) for line in text.splitlines() if line.startswith(f"homeport_{name}{{"))
 
 
 def request(method, path, body=None):
@@ -48,17 +41,17 @@ def read_answers(sock, count):
 def held(cluster, url, news, count, behind=b""):
     """Connections that wait for news."""
     socks = [connect(url, request("POST", "/v1/news", news) + behind) for _ in range(count)]
-    c.wait_for(f"{count} wait", lambda: metric(cluster, "region_long_polls") == count)
+    c.wait_for(f"{count} wait", lambda: cluster.metric("sh", "homeport_region_long_polls") == count)
     return socks
 
 
 def who_hangs_up_holds_nothing(cluster, url, news):
-    before = metric(cluster, "api_connections")
+    before = cluster.metric("sh", "homeport_api_connections")
     for behind in (b"", b"GET /v1/hello HTTP/1.1\r\n"):  # a next request, half of it
         for sock in held(cluster, url, news, 10, behind):
             sock.close()
-        c.wait_for("nothing is held for them", lambda: metric(cluster, "region_long_polls") == 0)
-        c.wait_for("nor their connections", lambda: metric(cluster, "api_connections") <= before)
+        c.wait_for("nothing is held for them", lambda: cluster.metric("sh", "homeport_region_long_polls") == 0)
+        c.wait_for("nor their connections", lambda: cluster.metric("sh", "homeport_api_connections") <= before)
 
 
 def what_comes_behind_is_kept(cluster, url, alice, news):
@@ -89,13 +82,13 @@ def an_address_is_limited(url):
 
 
 def an_address_cannot_take_all_connections(cluster, url):
-    c.wait_for("no connection is left", lambda: metric(cluster, "api_connections") == 0)
+    c.wait_for("no connection is left", lambda: cluster.metric("sh", "homeport_api_connections") == 0)
     socks = [connect(url, b"") for _ in range(100 * RATE + 1)]
     c.check(socks[-1].recv(1) == b"", "one too many is closed")
-    c.check(metric(cluster, "api_connections") == 100 * RATE, "the others stay")
+    c.check(cluster.metric("sh", "homeport_api_connections") == 100 * RATE, "the others stay")
     for sock in socks:
         sock.close()
-    c.wait_for("they are gone", lambda: metric(cluster, "api_connections") == 0)
+    c.wait_for("they are gone", lambda: cluster.metric("sh", "homeport_api_connections") == 0)
 
 
 def nobody_is_no_receiver(cluster, urls, alice, bob):
@@ -113,8 +106,10 @@ def nobody_is_no_receiver(cluster, urls, alice, bob):
 
 
 def main():
-    with api_cluster.start(api_rate=RATE) as (cluster, urls):
-        alice, bob = api.create(urls["sh"], "user", "alice"), api.create(urls["hk"], "user", "bob")
+    # With TLS, the handshakes could keep a busy machine below the limits.
+    with c.Cluster(secure=False, shards=1, api_rate=RATE) as cluster:
+        urls = {"sh": cluster.urls()[0]}
+        alice, bob = api.create(cluster.api("sh"), "user", "alice"), api.create(cluster.api("hk"), "user", "bob")
         snapshot = api.Api(urls["sh"]).must("POST", "/v1/sync", {"user": alice})["snapshot"]
         news = {"user": alice, "device": 0, "snapshot": snapshot, "wait_ms": 300000}
         who_hangs_up_holds_nothing(cluster, urls["sh"], news)

@@ -5,9 +5,8 @@ import os
 import re
 import shutil
 import subprocess
-import urllib.request
 
-import cluster as c
+import harness as c
 from harness import disks
 
 FILE_SYSTEM_MIB = 1400
@@ -26,10 +25,10 @@ def send(cluster, number):
 
 
 def failed_flushes(cluster):
-    """By region: how often its store could not be flushed."""
+    """By node: how often its store could not be flushed."""
     failed = []
     for address in cluster.endpoints()[1]:
-        text = urllib.request.urlopen(f"http://{address}/metrics", timeout=10).read().decode()
+        text = cluster.fetch(address, "/metrics")[1]
         failed += re.findall(r"^homeport_region_store_flushes_failed_total\S* (\d+)", text, re.MULTILINE)
     return [int(count) for count in failed]
 
@@ -46,7 +45,7 @@ def numbers(cluster):
 
 
 def story(cluster):
-    cluster.up()
+    cluster.up(*cluster.shape)
     pids = {p["pid"] for p in cluster.processes()}
     cluster.run("user", "create", "alice", "--home", "sh")
     cluster.run("user", "create", "bob", "--home", "sh")
@@ -83,7 +82,7 @@ def story(cluster):
 def main():
     if os.geteuid() != 0:
         c.skip("needs root to mount a small file system", optional=True)
-    cluster = c.Cluster(up=False)
+    cluster = c.Cluster("sh", create=False, on_disk=True)
     disks.mount(cluster.root, FILE_SYSTEM_MIB)
     try:
         with cluster:

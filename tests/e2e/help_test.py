@@ -13,7 +13,7 @@ import shlex
 import subprocess
 from collections.abc import Iterator
 
-import cluster as c
+import harness as c
 
 HELP_SECONDS = 30
 # CLI11 indents an option by two spaces, or by four in an option group. Descriptions that continue

@@ -10,47 +10,42 @@ import subprocess
 import sys
 import threading
 
-import cluster as c
-from node_cluster import Traffic
-from planned_cluster import PlannedCluster
-from secure_cluster import run_stories
+import harness as c
+from harness import Traffic, run_stories
+from harness.hosts import planned
 
 BAD_REQUEST, REFUSED = 18, 23
-LIGHT = 'secure = false\nstore = "embedded"'
-
-
-def texts(cluster, user):
-    return [body.decode() for _, body in cluster.inbox(user)[0]]
+LIGHT = 'store = "embedded"'
 
 
 def deliver(cluster, sender, receiver, text):
     cluster.run("send", "--from", sender, "--to", receiver, text)
-    c.wait_for(f"{receiver} has {text}", lambda: text in texts(cluster, receiver))
+    c.wait_for(f"{receiver} has {text}", lambda: text in cluster.texts(receiver))
 
 
-def starts_on(cluster, region):
-    return [cluster.log(host).count(" has started as pid") for host in cluster.hosts_of(region)]
+def starts_on(hosts, region):
+    return [hosts.log(host).count(" has started as pid") for host in hosts.of(region)]
 
 
 def planning():
-    with PlannedCluster("sh,hk,ca", up=False) as cluster:
-        good = cluster.topology.read_text()
+    with planned("sh,hk,ca", up=False) as (cluster, hosts):
+        good = hosts.topology.read_text()
         for bad, words in ((good.replace("zones", "zone"), "zones"),
                            (good.replace(".1.3", ".1.3:7100"), "without a port"),
-                           (good.replace(cluster.host("sh", "a"), "-oProxyCommand=x"), "zones.a"),
+                           (good.replace(hosts.host("sh", "a"), "-oProxyCommand=x"), "zones.a"),
                            (good.replace('"hk"', '"sh"'), "twice"),
                            (good.replace("segment_bytes", "segment_byte"), "segment_byte"),
                            (good + "\n[auth]\nissuer = 'i'\naudience = 'a'\nsubject = 'name'\n"
                             "keys = 'missing.pem'\n", "missing.pem")):
-            cluster.topology.write_text(bad)
-            done = subprocess.run(cluster.command(("cluster", "plan", cluster.topology)),
+            hosts.topology.write_text(bad)
+            done = subprocess.run(cluster.command(("cluster", "plan", hosts.topology)),
                                   capture_output=True, text=True)
             c.check(done.returncode > 2 and words in done.stderr, done)
             c.check(not os.path.exists(cluster.data), "nothing was written")
-        cluster.topology.write_text(good, encoding="utf-16", newline="\r\n")
-        plan = cluster.json("cluster", "plan", cluster.topology)
+        hosts.topology.write_text(good, encoding="utf-16", newline="\r\n")
+        plan = cluster.json("cluster", "plan", hosts.topology)
         c.check(len(plan["hosts"]) == 9 and not plan["warnings"], plan)
-        c.check(cluster.json("cluster", "plan", cluster.topology) == plan, "planning is idempotent")
+        c.check(cluster.json("cluster", "plan", hosts.topology) == plan, "planning is idempotent")
         for host in plan["hosts"]:
             files = json.loads(pathlib.Path(host["bundle"]).read_text())["files"]
             keys = {pathlib.Path(name).stem for name in files if name.endswith(".key")}
@@ -59,18 +54,18 @@ def planning():
         checked = cluster.json("config", "check", "--offline", "--strict")
         c.check(checked["valid"] and not checked["compared"], checked)
 
-        cluster.is_over.set()
-        cluster.starter.join()
-        first, second = cluster.hosts_of("sh")[:2]
-        c.check(cluster.set_up(first).returncode == 0, "the host is set up")
-        c.check(cluster.set_up(first).returncode == 0, "and once more")
+        hosts.is_over.set()
+        hosts.starter.join()
+        first, second = hosts.of("sh")[:2]
+        c.check(hosts.set_up(first).returncode == 0, "the host is set up")
+        c.check(hosts.set_up(first).returncode == 0, "and once more")
         bundle = pathlib.Path(cluster.data, "hosts", f"{first}.bundle")
         text = bundle.read_text()
         for bad, words in ((text[:500], "cut off"),
                            (text.replace("certs/ca.crt", "../ca.crt"), "is invalid"),
                            (text.replace(first, second), "was set up as")):
             bundle.write_text(bad)
-            done = cluster.set_up(first)
+            done = hosts.set_up(first)
             c.check(done.returncode in (BAD_REQUEST, REFUSED) and words in done.stderr, done)
 
         config = pathlib.Path(cluster.data, "cluster.toml")
@@ -87,14 +82,15 @@ def port_of_former_incarnation():
             self.send_header("Content-Length", "0")
             self.end_headers()
 
-    with PlannedCluster("sh", LIGHT, up=False) as cluster:
-        cluster.is_over.set()
-        cluster.starter.join()
-        cluster.run("cluster", "plan", cluster.topology)
+    # The stand-in for the former incarnation has no certificate.
+    with planned("sh", LIGHT, secure=False, up=False) as (cluster, hosts):
+        hosts.is_over.set()
+        hosts.starter.join()
+        cluster.run("cluster", "plan", hosts.topology)
         host, port = cluster.region("sh")["node"][1]["http"].split(":")
         with http.server.HTTPServer((host, int(port)), Ready) as former:
             threading.Thread(target=former.serve_forever, daemon=True).start()
-            done = cluster.set_up(cluster.host("sh", "a"))
+            done = hosts.set_up(hosts.host("sh", "a"))
             former.shutdown()
         c.check(done.returncode == 0, done)
 
@@ -103,64 +99,59 @@ def readiness():
     """homeportd tells systemd when it serves, and `config check` sees an edited file."""
     with c.Cluster(regions="sh", up=False) as cluster, \
             socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
-        cluster.run("init", "--regions", "sh", "--shards", 2)
         config = pathlib.Path(cluster.data, "cluster.toml")
         systemd.bind(f"{cluster.root}/notify")
         systemd.settimeout(60)
 
-        def start(name, **environment):
-            return subprocess.Popen([cluster.bin, "host", "run", name, "--config", config],
-                                    env={**os.environ, **environment}, stderr=subprocess.DEVNULL)
+        def start(name, **env):
+            return cluster.spawn([cluster.bin, "host", "run", name, "--config", config], env)
         c.check(start("sh-node-7").wait() == 78, "an unknown process must not be restarted")
-        running = [start("coordinator"), start("sh-node", NOTIFY_SOCKET=systemd.getsockname())]
-        try:
-            c.check(b"READY" not in systemd.recv(4096), "it is not ready without its replicas")
-            running += [start(f"sh-replica-{number}") for number in (1, 2, 3)]
-            c.wait_for("READY=1", lambda: b"READY=1" in systemd.recv(4096))
-            cluster.run("user", "create", "alice", "--home", "sh")
-            c.check(cluster.json("config", "check")["compared"], "the cluster was asked")
-            config.write_text("linger_ms = 7\n" + config.read_text())
-            cluster.refused(1, "", "config", "check")
-            status = cluster.json("status")
-            c.check(not status["configs_agree"]
-                    and all(one["config_differs"] == ["settings"] for one in status["versions"]),
-                    status["versions"])
-        finally:
-            for process in running:
-                process.kill()
-                process.wait()
+        for name in ("coordinator", "sh-coordinator", "sh-node-2", "sh-node-3"):
+            start(name)
+        start("sh-node-1", NOTIFY_SOCKET=systemd.getsockname())
+        c.check(b"READY" not in systemd.recv(4096), "it is not ready without its replicas")
+        for number in (1, 2, 3):
+            start(f"sh-replica-{number}")
+        c.wait_for("READY=1", lambda: b"READY=1" in systemd.recv(4096))
+        cluster.run("user", "create", "alice", "--home", "sh")
+        c.check(cluster.json("config", "check")["compared"], "the cluster was asked")
+        config.write_text("linger_ms = 7\n" + config.read_text())
+        cluster.refused(1, "", "config", "check")
+        status = cluster.json("status")
+        c.check(not status["configs_agree"]
+                and all(one["config_differs"] == ["settings"] for one in status["versions"]),
+                status["versions"])
 
 
 def add_and_remove():
-    with PlannedCluster("sh,hk", LIGHT) as cluster:
-        with Traffic(cluster) as traffic:
-            traffic.keeps_order = False
-            starts = starts_on(cluster, "sh")
-            stale = pathlib.Path(cluster.root, "stale.toml")
+    with planned("sh,hk", LIGHT) as (cluster, hosts):
+        with Traffic(cluster, ordered=False) as traffic:
+            starts = starts_on(hosts, "sh")
+            stale = pathlib.Path(cluster.data, "stale.toml")
             stale.write_text(pathlib.Path(cluster.data, "cluster.toml").read_text())
-            cluster.describe("eu")
-            cluster.refused(REFUSED, "region add eu", "cluster", "plan", cluster.topology)
-            cluster.run("region", "add", "eu", "--topology", cluster.topology,
-                        "--hook", cluster.hook, timeout=300)
+            hosts.describe("eu")
+            cluster.refused(REFUSED, "region add eu", "cluster", "plan", hosts.topology)
+            cluster.run("region", "add", "eu", "--topology", hosts.topology,
+                        "--hook", hosts.hook, timeout=300)
             traffic.flows("after the addition")
             cluster.create("eve", "eu")
             cluster.run("user", "migrate", "sender0", "--to", "eu")
             deliver(cluster, "eve", "sender1", "from eu")
-            c.check(starts_on(cluster, "sh") == starts, "no process of sh was restarted")
+            c.check(starts_on(hosts, "sh") == starts, "no process of sh was restarted")
             subprocess.run([cluster.bin, "config", "pull", "--config", stale], check=True)
             c.check('name = "eu"' in stale.read_text(), "another operator gets the region")
 
             # A host that has not been given the new file still knows the region after a restart.
-            cluster.power_off(cluster.host("sh", "c"))
-            cluster.power_on(cluster.host("sh", "c"))
+            hosts.power_off(hosts.host("sh", "c"))
+            hosts.power_on(hosts.host("sh", "c"))
             cluster.await_healthy()
             c.check(cluster.json("status")["configs_agree"], "the configurations agree")
 
             # hk was one of the first regions, so account names are bound there.
             cluster.refused(BAD_REQUEST, "--confirm=hk", "region", "remove", "hk")
-            cluster.run("region", "remove", "hk", "--confirm=hk", "--hook", cluster.hook,
+            cluster.run("region", "remove", "hk", "--confirm=hk", "--hook", hosts.hook,
                         timeout=300)
-            cluster.power_off(*cluster.hosts_of("hk")[::2])
+            hosts.power_off(*hosts.of("hk")[::2])
             cluster.await_healthy()
             traffic.flows("after the removal")
             c.wait_for("every node has adopted it", lambda: cluster.json("status")["configs_agree"])
@@ -174,15 +165,15 @@ def add_and_remove():
 
 def abandoned_addition():
     """A region whose hosts never start is removed, and its name can be used again."""
-    with PlannedCluster("sh", LIGHT) as cluster:
+    with planned("sh", LIGHT) as (cluster, hosts):
         cluster.create("alice", "sh")
-        cluster.describe("eu")
-        add = ("region", "add", "eu", "--topology", cluster.topology)
+        hosts.describe("eu")
+        add = ("region", "add", "eu", "--topology", hosts.topology)
         cluster.refused(19, "again to continue", *add, "--hook", "false")
         cluster.run("region", "remove", "eu", "--confirm=eu", "--hook", "true")
         c.check(len(list(pathlib.Path(cluster.data, "hosts").iterdir())) == 3, "3 bundles stay")
         cluster.await_healthy()
-        cluster.run(*add, "--hook", cluster.hook, timeout=300)
+        cluster.run(*add, "--hook", hosts.hook, timeout=300)
         cluster.create("eve", "eu")
         deliver(cluster, "eve", "alice", "hello")
         c.check(cluster.json("verify")["equal"], "all copies are equal")
@@ -190,11 +181,12 @@ def abandoned_addition():
 
 def started_before_setup():
     """A new region begins even if its first node is started before its host has been set up."""
-    with PlannedCluster("sh", LIGHT) as cluster:
-        cluster.describe("eu")
-        add = ("region", "add", "eu", "--topology", cluster.topology)
+    # With TLS, the node could not start at all before its host has a certificate.
+    with planned("sh", LIGHT, secure=False) as (cluster, hosts):
+        hosts.describe("eu")
+        add = ("region", "add", "eu", "--topology", hosts.topology)
         cluster.refused(19, "again to continue", *add, "--hook", "false")
-        early = cluster.hosts / cluster.host("eu", "a") / "early.toml"
+        early = hosts.folder / hosts.host("eu", "a") / "early.toml"
         early.parent.mkdir()
         early.write_text(pathlib.Path(cluster.data, "cluster.toml").read_text())
         log = pathlib.Path(cluster.root, "early.log")
@@ -204,7 +196,7 @@ def started_before_setup():
                 c.wait_for("the node waits", lambda: log.exists() and "waits" in log.read_text())
             finally:
                 node.terminate()
-        cluster.run(*add, "--hook", cluster.hook, "--wait", 60, timeout=300)
+        cluster.run(*add, "--hook", hosts.hook, "--wait", 60, timeout=300)
         cluster.create("eve", "eu")
 
 
@@ -223,56 +215,56 @@ def slow_store():
 
 def rejoin():
     """With etcd and TLS, a host and then a whole region are lost and come back."""
-    with PlannedCluster("sh,hk,ca") as cluster:
+    with planned("sh,hk,ca") as (cluster, hosts):
         cluster.await_healthy()
         cluster.create("alice", "sh")
         cluster.create("bob", "hk")
         deliver(cluster, "alice", "bob", "first")
 
-        lost = cluster.host("sh", "a")
-        cluster.wipe(lost)
+        lost = hosts.host("sh", "a")
+        hosts.wipe(lost)
         deliver(cluster, "alice", "bob", "without a")
-        refused = cluster.set_up(lost)
+        refused = hosts.set_up(lost)
         c.check(refused.returncode == REFUSED and "--replace" in refused.stderr, refused)
-        replaced = cluster.set_up(lost, "--replace")
+        replaced = hosts.set_up(lost, "--replace")
         c.check(replaced.returncode == 0, replaced)
         cluster.await_healthy()
 
         address = cluster.region("sh")["api"]
-        starts = starts_on(cluster, "hk")
-        cluster.power_off(*cluster.hosts_of("sh"))
+        starts = starts_on(hosts, "hk")
+        hosts.power_off(*hosts.of("sh"))
         cluster.run("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")
         deliver(cluster, "alice", "bob", "at hk")
-        cluster.power_on(*cluster.hosts_of("sh"))
-        back = cluster.json("region", "rejoin", "sh", "--hook", cluster.hook, "--wait", 120,
+        hosts.power_on(*hosts.of("sh"))
+        back = cluster.json("region", "rejoin", "sh", "--hook", hosts.hook, "--wait", 120,
                             timeout=400)
         c.check(back["left"] == 0 and not back["waits_for"], back)
         cluster.run("region", "failback", "sh")
         cluster.run("region", "remove", back["former"], f"--confirm={back['former']}",
-                    "--hook", cluster.hook)
+                    "--hook", hosts.hook)
         c.check(cluster.region("sh")["api"] == address, "clients keep their address")
         c.check(cluster.json("user", "show", "alice")["home"] == "sh", "alice is home")
         cluster.await_healthy()
         deliver(cluster, "alice", "bob", "home again")
-        c.check(texts(cluster, "bob") == ["first", "without a", "at hk", "home again"], "once each")
-        c.check(starts_on(cluster, "hk") == starts, "no process of hk was restarted")
+        c.check(cluster.texts("bob") == ["first", "without a", "at hk", "home again"], "once each")
+        c.check(starts_on(hosts, "hk") == starts, "no process of hk was restarted")
         c.check(cluster.json("verify")["equal"], "all copies are equal")
 
 
 def restore_to_hosts():
-    with c.Cluster(processes=False, regions="sh,hk", options=("--shards", 2)) as original, \
-            PlannedCluster("sh", LIGHT, up=False) as cluster:
+    with c.Cluster() as original, \
+            planned("sh", LIGHT, up=False) as (cluster, hosts):
         original.run("user", "create", "alice", "--home", "sh")
         original.run("user", "create", "bob", "--home", "hk")
         deliver(original, "alice", "bob", "kept")
         original.run("backup", "create", "--to", f"{original.root}/backups")
         cluster.run("backup", "restore", "--from", f"{original.root}/backups",
-                    "--topology", cluster.topology)
-        refused = cluster.set_up(cluster.host("sh", "a"))
+                    "--topology", hosts.topology)
+        refused = hosts.set_up(hosts.host("sh", "a"))
         c.check(refused.returncode == BAD_REQUEST and "--seed" in refused.stderr, refused)
-        cluster.run("cluster", "apply", "--hook", f'{cluster.hook} --seed "{cluster.data}/seed"')
+        cluster.run("cluster", "apply", "--hook", f'{hosts.hook} --seed "{cluster.data}/seed"')
         deliver(cluster, "alice", "bob", "new")
-        c.check(texts(cluster, "bob") == ["kept", "new"], texts(cluster, "bob"))
+        c.check(cluster.texts("bob") == ["kept", "new"], cluster.texts("bob"))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Imports IRC logs into three regions of real processes and compares what every user gets with an independent
+"""Imports IRC logs into three regions in the production shape and compares what every user gets with an independent
 reading of the same logs: counts, and each inbox byte for byte, in order, each message once.
 
     import_test.py own|real quiet|again|faults|live
@@ -6,8 +6,8 @@ reading of the same logs: counts, and each inbox byte for byte, in order, each m
 `own`: the small log in tests/e2e/data, which has every kind of line. `real`: several real logs (HOMEPORT_IRC_FILES=10
 for more: 10 are 10 million deliveries).
 `again`: an import that broke off goes on with --run; then the same logs are imported anew.
-`faults`: while it runs, replicas are killed with kill -9 all the time, one at a time per region, and each region's
-daemon once.
+`faults`: while it runs, replicas are killed with kill -9 all the time, one at a time per region, and a node
+of each region once.
 `live`: meanwhile 200 of the users follow their inboxes with a device each, cut off and resumed at random: what they
 saw live is the same, and their homes have their acknowledgements. The beginnings of 10 logs, so that it takes a minute or two
 (HOMEPORT_IRC_LINES=100000 for all of them, which takes four to seven).
@@ -22,8 +22,8 @@ import random
 import re
 import sys
 
-import cluster as c
 import followers
+import harness as c
 import irc_reference
 
 
@@ -35,7 +35,10 @@ NICK = re.compile(rb"[A-Za-z\[\]\\`_^{|}][A-Za-z0-9\[\]\\`_^{|}-]*")
 def files_for(which, most=3):
     if which == "own":
         return sorted(glob.glob(os.path.join(os.path.dirname(__file__), "data", "*.raw.txt")))
-    return c.log_files(int(os.environ.get("HOMEPORT_IRC_FILES", most)))
+    folder = os.environ.get("HOMEPORT_IRC_LOGS", "")
+    if not os.path.isdir(folder):
+        c.skip("no real chat logs here (HOMEPORT_IRC_LOGS)", optional=True)
+    return sorted(glob.glob(os.path.join(folder, "*.raw.txt")))[:int(os.environ.get("HOMEPORT_IRC_FILES", most))]
 
 
 def beginnings(cluster, files, lines):
@@ -52,7 +55,7 @@ def kill_things(cluster, importing, seed):
     """Until the import ends: kill a replica or daemon, wait until it is back, go on with the next."""
     chance = random.Random(seed)
     regions = ["sh", "hk", "ca"]
-    plan = [("region", r, None) for r in regions]
+    plan = [("node", r, chance.randint(1, 2)) for r in regions]
     kills = 0
     while importing.poll() is None:
         replica = ("replica", chance.choice(regions), chance.randint(1, 3))
@@ -82,10 +85,8 @@ def import_logs(cluster, files, faults, seed, more=()):
     if faults:
         kills, not_killed = kill_things(cluster, importing, seed)
     importing.wait(timeout=1500)
-    with open(os.path.join(cluster.root, "import.err"), "rb") as err:
-        c.check(importing.returncode == 0, f"import failed: {err.read()[-2000:]!r}")
-    with open(os.path.join(cluster.root, "import.out"), "rb") as out:
-        counts = json.load(out)
+    c.check(importing.returncode == 0, f"import failed: {importing.said()[-2000:]}")
+    counts = json.loads(importing.out.read_text())
     if faults:
         print(f"killed {kills} processes during the import")
         c.check(kills >= 3, "the import was over before anything was killed: use more logs")
@@ -126,8 +127,7 @@ def compare_names(cluster, expected, most=40):
 
 
 def said(cluster):
-    with open(os.path.join(cluster.root, "import.err")) as err:
-        return err.read()
+    return cluster.children[-1].said()
 
 
 def quiet_or_faults(cluster, files, mode, seed):
@@ -176,7 +176,7 @@ def main():
     files = files_for(which, LIVE_FILES if mode == "live" else 3)
     seed = int(os.environ.get("HOMEPORT_SEED", "20"))
     print(f"files {len(files)}, mode {mode}, seed {seed}", flush=True)
-    with c.Cluster(options=["--irc-names"]) as cluster:
+    with c.Cluster("sh,hk,ca", init=["--irc-names"]) as cluster:
         if mode == "live":
             live(cluster, files, seed)
         elif mode == "again":

@@ -2,28 +2,15 @@
 back, as docs/operations.md says; what it had acknowledged itself is not lost."""
 
 import os
-import re
 
-import cluster as c
+import harness as c
 
 TEXT_BYTES = 40_000
 RETENTION_BYTES = 1 << 20
 
 
-def configure(cluster):
-    path = os.path.join(cluster.data, "cluster.toml")
-    with open(path) as file:
-        text = file.read()
-    with open(path, "w") as file:
-        file.write(re.sub(r"(?m)^(shards = .*)$", rf"\1\nretention_bytes = {RETENTION_BYTES}\nflush_seconds = 1", text))
-
-
 def status_says(cluster, words):
     return words in cluster.run("status").decode()
-
-
-def texts(cluster, user):
-    return [body.decode() for _, body in cluster.inbox(user)[0]]
 
 
 def left_behind(cluster):
@@ -37,10 +24,7 @@ def left_behind(cluster):
 
 
 def main():
-    with c.Cluster(up=False) as cluster:
-        cluster.run("init", "--shards", 1)
-        configure(cluster)
-        cluster.run("up", "--detach", "--processes", timeout=180)
+    with c.Cluster("sh,hk,ca", shards=1, retention_bytes=RETENTION_BYTES, flush_seconds=1) as cluster:
         for user, region in (("alice", "sh"), ("bob", "hk"), ("carol", "ca")):
             cluster.run("user", "create", user, "--home", region)
         c.wait_for("all is replicated", cluster.equal)
@@ -58,8 +42,8 @@ def main():
                    lambda: status_says(cluster, "all entries that only ca-3 had are reconciled"))
         cluster.run("region", "failback", "ca")
         c.wait_for("she is at home again", lambda: cluster.json("user", "show", "carol", "--via", "ca")["home"] == "ca")
-        c.wait_for("bob has it", lambda: texts(cluster, "bob"))
-        c.check(texts(cluster, "bob") == ["it serves its own users"], "once")
+        c.wait_for("bob has it", lambda: cluster.texts("bob"))
+        c.check(cluster.texts("bob") == ["it serves its own users"], "once")
         c.wait_for("all regions are equal", cluster.equal, 120)
         print("ok", flush=True)
 

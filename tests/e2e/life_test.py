@@ -6,7 +6,7 @@ import json
 import os
 import subprocess
 
-import cluster as c
+import harness as c
 
 USERS = int(os.environ.get("HOMEPORT_LIFE_USERS", "2000"))
 RATE = int(os.environ.get("HOMEPORT_LIFE_RATE", "400"))
@@ -44,8 +44,7 @@ def go_home(cluster):
 
 
 def main():
-    with c.Cluster(up=False) as cluster:
-        cluster.run("up", "--detach", "--processes", "--no-restart", timeout=180)
+    with c.Cluster("sh,hk,ca", secure=False, restart=False) as cluster:  # homeport-life has no TLS.
         life = Life(cluster)
         moved = cluster.json("user", "migrate", "--from", "hk", "--fraction", 0.75, "--to", "ca", timeout=300)
         print(f"migrated: {moved}", flush=True)

@@ -8,8 +8,7 @@ import socket
 import subprocess
 import tomllib
 
-import cluster as c
-from traffic import metric
+import harness as c
 
 COORDINATOR = ("coordination", 0)
 
@@ -19,28 +18,37 @@ def role_of(region, replica):
     return "--region", region, "--role", *role
 
 
-class Machines(c.Cluster):
+class Machines:
     """A machine is named by its region's directory and a replica's number; 0: the daemon."""
 
-    def __init__(self, settings="", has_store=True):
-        super().__init__(up=False)
-        subprocess.run([self.bin, "init", "--shards", "2", "--data", self.data], check=True, capture_output=True)
-        with open(f"{self.data}/cluster.toml") as file:
-            self.text = settings + re.sub(r"(?m)^data = .*$", 'data = "."', file.read())
+    def __init__(self, cluster, has_store=True):
+        self.cluster, self.bin, self.root, self.regions = cluster, cluster.bin, cluster.root, cluster.regions
+        self.run, self.json, self.refused, self.start = cluster.run, cluster.json, cluster.refused, cluster.start
+        made, text = cluster.data, cluster.config_file.read_text()
+        cluster.data = self.place(("operator", 0))
+        self.text = re.sub(r"(?m)^data = .*$", 'data = "."', text)
         self.running = {}
         self.port = 0
         for region in self.regions.split(","):
-            self.hand_out(self.data, region)
+            self.hand_out(made, region)
         self.store_table = re.search(r"(?ms)^\[coordination\].*?(?=^\[)", self.text)[0]
         if has_store:
-            shutil.move(f"{self.data}/coordination", self.place(COORDINATOR))
+            shutil.move(f"{made}/coordination", self.place(COORDINATOR))
         else:
             self.text = self.text.replace(self.store_table, "")
 
-    def __exit__(self, *failure):
+    @property
+    def text(self):
+        """The operator's cluster.toml."""
+        return self.cluster.config_file.read_text()
+
+    @text.setter
+    def text(self, text):
+        c.replace_file(self.cluster.config_file, text)
+
+    def close(self):
         for machine in list(self.running):
             self.stop(machine, kill=True)
-        super().__exit__(*failure)
 
     def place(self, machine):
         path = f"{self.root}/{machine[0]}.{machine[1]}"
@@ -50,13 +58,8 @@ class Machines(c.Cluster):
     def config(self, machine):
         """Its copy, brought up to date."""
         path = f"{self.place(machine)}/cluster.toml"
-        with open(path + ".new", "w") as file:
-            file.write(self.text)
-        os.replace(path + ".new", path)
+        c.replace_file(path, self.text)
         return path
-
-    def command(self, args):
-        return ["env", f"HOMEPORT_CONFIG={self.config(('operator', 0))}", self.bin, *map(str, args)]
 
     def table(self, region):
         return next(one for one in tomllib.loads(self.text)["region"] if one["name"] == region)
@@ -139,7 +142,7 @@ class Machines(c.Cluster):
 
     def says(self, *args):
         """All that a command prints, however it ends."""
-        done = subprocess.run(self.command(args), capture_output=True, text=True, timeout=120)
+        done = subprocess.run(self.cluster.command(args), capture_output=True, text=True, timeout=120)
         return done.stdout + done.stderr
 
     def await_status(self, pattern):
@@ -158,4 +161,4 @@ class Machines(c.Cluster):
 
     def await_metric(self, region, name, value, replica=0):
         table = self.table(region)["replica"][replica - 1] if replica else self.table(region)
-        c.wait_for(f"{name} of {region} is {value}", lambda: metric(table["http"], name) == value)
+        c.wait_for(f"{name} of {region} is {value}", lambda: self.cluster.metric(table["http"], name) == value)

@@ -2,71 +2,16 @@
 message is in its receiver's inbox exactly once, wherever that lives, and a live client is moved without a gap."""
 
 import collections
-import json
-import os
-import signal
-import subprocess
-import threading
 
-import cluster as c
+import harness as c
 
 USERS = 24
-SENDERS = 3
 BAD_REQUEST = 18
 REFUSED = 23
 
 
 def name(number):
     return f"user{number}"
-
-
-class Talker(threading.Thread):
-    """Sends numbered messages, each once, among all users."""
-
-    def __init__(self, cluster, number):
-        super().__init__(daemon=True)  # it does not outlive a test that fails
-        self.cluster = cluster
-        self.number = number
-        self.stop = threading.Event()
-        self.acknowledged = []
-        self.unknown = []
-        self.failed = None
-
-    def run(self):
-        for n in range(1_000_000):
-            if self.stop.is_set():
-                return
-            sender = (n * SENDERS + self.number) % USERS
-            receiver = (n * 7 + self.number * 5 + 1) % USERS
-            what = (receiver, f"{self.number}:{n}")
-            try:
-                self.cluster.run("send", "--from", name(sender), "--to", name(receiver), what[1])
-                self.acknowledged.append(what)
-            except c.CommandFailed as failed:
-                if "NO_QUORUM" not in failed.stderr and "UNAVAILABLE" not in failed.stderr:
-                    self.failed = failed
-                    return
-                self.unknown.append(what)
-
-
-class Listener(threading.Thread):
-    """`homeport chat` of user0: reads whatever comes for it, for as long as it runs."""
-
-    def __init__(self, cluster):
-        super().__init__(daemon=True)
-        self.seen = []
-        self.process = subprocess.Popen(
-            cluster.command(["chat", name(0), "--to", name(1), "--output", "json"]), stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE)
-
-    def run(self):
-        for line in self.process.stdout:
-            self.seen.append(json.loads(line)["text"])
-
-    def end(self):
-        self.process.stdin.close()
-        self.process.wait(timeout=120)
-        self.join(60)
 
 
 def homes(cluster):
@@ -122,26 +67,16 @@ def check_moving_already(cluster):
     """Who is on the way to a region that stands still is not sent elsewhere, and arrives when it goes on."""
     mover = cluster.start("user", "migrate", "--from", "sh", "--to", "hk", "--rate", "4/s")
     c.wait_for("somebody has moved", lambda: homes(cluster)["hk"] > 0)
-    pid = cluster.find("region", "hk")["pid"]
-    c.check(pid > 0, "hk runs")
-    os.kill(pid, signal.SIGSTOP)
-    try:
+    with c.paused(*cluster.pids("hk")):
         moving = c.wait_for("somebody is on the way", lambda: [
             u["name"] for u in cluster.json("user", "list", "--via", "sh")["users"] if "moving" in u])
         cluster.refused(REFUSED, "is already moving to hk, by ", "user", "migrate", moving[0],
                         "--to", "ca", "--via", "sh")
-    finally:
-        os.kill(pid, signal.SIGCONT)
     mover.kill()
     mover.wait()
     c.wait_for("they arrive", lambda: sum(homes(cluster).values()) == USERS)
     move(cluster, "--from", "hk", "--to", "sh")
     c.wait_for("they are back", lambda: homes(cluster)["sh"] == USERS)
-
-
-def kill_and_wait(cluster, region):
-    pid = cluster.kill("region", region)
-    cluster.restarted("region", region, None, pid)
 
 
 def move(cluster, *args):
@@ -156,9 +91,9 @@ def move(cluster, *args):
 
 
 def main():
-    with c.Cluster() as cluster:
-        for i in range(USERS):
-            cluster.run("user", "create", name(i), "--home", "sh")
+    with c.Cluster("sh,hk,ca") as cluster:
+        everybody = {name(i): "sh" for i in range(USERS)}
+        traffic = c.Traffic(cluster, everybody, everybody, ordered=False, native=[name(2), name(3)])
         check_bad_input(cluster)
         check_two_operators(cluster)
         check_moving_already(cluster)
@@ -166,10 +101,8 @@ def main():
         c.check(one["moved"] == 1 and one["failed"] == 0, one)
         c.check(cluster.json("user", "show", name(1), "--via", "ca")["home"] == "ca", "she lives there now")
 
-        talkers = [Talker(cluster, n) for n in range(SENDERS)]
-        listener = Listener(cluster)
-        for thread in [*talkers, listener]:
-            thread.start()
+        listener = c.Listener(traffic, name(0))
+        traffic.start()
         # The mover is killed half-way; then both daemons, while it runs again.
         first = cluster.start("user", "migrate", "--from", "sh", "--to", "hk", "--rate", "1/s")
         c.wait_for("somebody has moved", lambda: homes(cluster)["hk"] >= 3)
@@ -177,8 +110,8 @@ def main():
         first.wait()
         c.check(homes(cluster)["sh"] > 0, "it was killed half-way")
         second = cluster.start("user", "migrate", "--from", "sh", "--to", "hk", "--rate", "4/s")
-        kill_and_wait(cluster, "sh")
-        kill_and_wait(cluster, "hk")
+        cluster.crash("sh")
+        cluster.crash("hk")
         second.wait(timeout=180)
         move(cluster, "--from", "sh", "--to", "hk")
         c.wait_for("all have moved", lambda: homes(cluster) == {"hk": USERS - 1, "ca": 1})
@@ -186,36 +119,11 @@ def main():
         some = range(0, USERS, 3)
         move(cluster, "--users", names_file(cluster, some), "--to", "sh")
         c.wait_for("some are back", lambda: homes(cluster)["sh"] == len(some))
-        time_to_talk = [len(t.acknowledged) + 10 for t in talkers]
-        c.wait_for("they talk on", lambda: all(
-            len(t.acknowledged) >= n or t.failed for t, n in zip(talkers, time_to_talk)), 120)
-        for talker in talkers:
-            talker.stop.set()
-        for talker in talkers:
-            talker.join(120)
-            c.check(talker.failed is None, f"sending failed: {talker.failed}")
-
-        acknowledged = collections.defaultdict(set)
-        unknown = collections.defaultdict(set)
-        for talker in talkers:
-            for receiver, text in talker.acknowledged:
-                acknowledged[receiver].add(text)
-            for receiver, text in talker.unknown:
-                unknown[receiver].add(text)
-
-        def complete(user):
-            return acknowledged[user] <= {b.decode() for _, b in cluster.inbox(name(user))[0]}
-
-        for user in range(USERS):
-            c.wait_for(f"all that was acknowledged is with {name(user)}", lambda u=user: complete(u), 60)
-            bodies = [b.decode() for _, b in cluster.inbox(name(user))[0]]
-            c.check(len(bodies) == len(set(bodies)), f"{name(user)} has something twice")
-            c.check(set(bodies) <= acknowledged[user] | unknown[user], f"{name(user)} has what nobody sent")
-        c.wait_for("the live client has all, too", lambda: acknowledged[0] <= set(listener.seen), 60)
-        c.check(len(listener.seen) == len(set(listener.seen)), "and nothing twice")
+        traffic.flows("after the moves")
+        traffic.stop()
+        traffic.check()
+        listener.check()
         listener.end()
-        c.wait_for("all regions are equal", cluster.equal, 60)
-        print(f"{sum(map(len, acknowledged.values()))} acknowledged, {sum(map(len, unknown.values()))} unknown")
 
 
 main()

@@ -2,12 +2,7 @@
 back both are named, and whoever lost the name is told to choose. The names' partitions come home with it, also those
 in which nobody has claimed one."""
 
-import os
-import tomllib
-
-from harness import api
-import cluster as c
-from harness import wan
+import harness as c
 
 TAKEN = 16
 
@@ -20,12 +15,10 @@ def partitions_of(cluster, region):
 
 def bind_name(cluster, name):
     """The first two steps of an account in sh. Answers what takes the third."""
-    with open(os.path.join(cluster.data, "cluster.toml"), "rb") as file:
-        address = tomllib.load(file)["region"][0]["api"]
-    sh = api.Api(address)
+    sh = cluster.api("sh")
     account = {"kind": "user", "name": name, "uin": sh.must("POST", "/v1/uins")["uin"]}
     sh.must("POST", "/v1/names", account)
-    return lambda: api.Api(address).must("POST", "/v1/accounts", account)
+    return lambda: cluster.api("sh").must("POST", "/v1/accounts", account)
 
 
 def claim_while_cut_off(cluster, box):
@@ -55,9 +48,8 @@ def lost(cluster):
 
 
 def main():
-    with c.Cluster(up=False) as cluster:
-        cluster.run("up", "--detach", "--processes", "--no-restart", "--wan", "--shards", 4, timeout=180)
-        box = wan.of(cluster)
+    with c.Cluster("sh,hk,ca", shards=4, restart=False, wan=True) as cluster:
+        box = cluster.wan
         cluster.run("user", "create", "alice", "--home", "sh")
         cluster.run("user", "create", "bob", "--home", "hk")
         create_anna = bind_name(cluster, "anna")

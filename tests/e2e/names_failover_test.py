@@ -7,8 +7,7 @@ import json
 import os
 import subprocess
 
-import cluster as c
-from harness import wan
+import harness as c
 
 NAMES = int(os.environ.get("HOMEPORT_NAMES", "10000"))
 
@@ -45,7 +44,7 @@ def two_replicas_are_left(cluster):
 
 
 def all_of_it_dies(cluster):
-    box = wan.of(cluster)
+    box = cluster.wan
     box("set *<>* delay_ms=0 mbit_per_s=0")
     race = begin_race(cluster, NAMES, "--forgets")
     box("cut ca>*")  # what it acknowledges from here on is only on its own disks
@@ -65,9 +64,10 @@ def all_of_it_dies(cluster):
 
 
 def main():
-    with c.Cluster(options=("--no-restart",)) as cluster:
+    # homeport-claims has no TLS.
+    with c.Cluster("sh,hk,ca", secure=False, restart=False) as cluster:
         two_replicas_are_left(cluster)
-    with c.Cluster(options=("--no-restart", "--wan")) as cluster:
+    with c.Cluster("sh,hk,ca", secure=False, restart=False, wan=True) as cluster:
         all_of_it_dies(cluster)
 
 

@@ -4,7 +4,7 @@ loser is told, also while the names' partitions move; then names are renamed, gi
 import random
 import threading
 
-import cluster as c
+import harness as c
 
 TAKEN, BAD_REQUEST = 16, 18
 REGIONS = ("sh", "hk", "ca")
@@ -106,7 +106,7 @@ def ids_rise_in_a_region(cluster):
 
 
 def main():
-    with c.Cluster(processes=False) as cluster:
+    with c.Cluster("sh,hk,ca", shards=3) as cluster:
         for number, user in enumerate(USERS):
             cluster.run("user", "create", user, "--home", REGIONS[number % 3])
         race(cluster)

@@ -3,48 +3,28 @@
 Arguments select cases by name. `ipv6` is skipped on a machine without the address ::1.
 """
 
-import contextlib
 import email.utils
 import http.client
 import io
 import ipaddress
 import json
-import os
 import pathlib
 import re
 import socket
 import struct
-import subprocess
-import sys
 import time
 import urllib.parse
 
-from harness import api
-import api_cluster
-import cluster as c
-from harness import zmtp
-from api_cluster import running
+import harness as c
+from harness import api, zmtp
 
 ORIGIN = "https://app.example"
 RESPONSE_ERROR, RESPONSE_HELLO = 0, 1  # Members of the union in Response of client.capnp.
 
 
-@contextlib.contextmanager
-def gateway_process(cluster, host="127.0.0.1"):
-    """Runs a stateless gateway of sh. Yields its process, ZeroMQ endpoint and API address."""
-    log = pathlib.Path(cluster.root, "gateway.log")
-    log.write_text("")
-    process = subprocess.Popen(
-        [cluster.bin + "d", "--config", os.path.join(cluster.data, "cluster.toml"),
-         "--region", "sh", "--role", "gateway", "--gateway", f"tcp://{host}:0",
-         "--api", f"{host}:0", "--http", f"{host}:0", "--log-file", log])
-    try:
-        line = c.wait_for("the gateway listens",
-                          lambda: re.search(r"gateway_started.*\n", log.read_text()))[0]
-        yield process, *(re.search(rf"\b{key}=(\S+)", line)[1] for key in ("gateway", "api"))
-    finally:
-        process.kill()
-        process.wait()
+def running(regions, edit=None, **keys):
+    """Certificates name the addresses that the cases replace, and stock ZeroMQ has no TLS."""
+    return c.Cluster(regions, secure=False, shards=1, edit=edit, **keys)
 
 
 def split(address):
@@ -95,14 +75,14 @@ def ipv6():
         return
     with running("sh,hk", lambda text: text.replace("127.0.0.1", "[::1]")) as cluster:
         bob = check_regions_cooperate(cluster)
-        sh, hk = (api_cluster.of(cluster, "api", region) for region in ("sh", "hk"))
-        c.check(advertised_by(sh)["hk"] == (api_cluster.zmq_of(cluster, "hk"), f"http://{hk}"),
+        sh, hk = (cluster.address(region) for region in ("sh", "hk"))
+        c.check(advertised_by(sh)["hk"] == (cluster.region("hk")["gateway"], f"http://{hk}"),
                 advertised_by(sh))
         c.check(moved_to(sh, bob) == f"http://{hk}", "moved keeps the brackets")
         check_forwards(sh, bob)
-        with gateway_process(cluster, "[::1]") as (_, endpoint, address):
-            check_forwards(address, bob)
-            with zmq_client(endpoint, b"DEALER") as sock:
+        with cluster.gateway(host="[::1]") as gateway:
+            check_forwards(gateway.api, bob)
+            with zmq_client(gateway.endpoint, b"DEALER") as sock:
                 check_hello(sock)
 
 
@@ -123,9 +103,9 @@ def listen_addresses():
         text = pathlib.Path(cluster.data, "cluster.toml").read_text()
         for port in re.findall(r"127\.0\.0\.2:(\d+)", text):
             connect(f"127.0.0.3:{port}").close()
-        sh = api_cluster.of(cluster, "api", "sh")
-        expected = {"sh": (api_cluster.zmq_of(cluster, "sh"), f"http://{sh}"),
-                    "hk": (api_cluster.zmq_of(cluster, "hk"), public)}
+        sh = cluster.address("sh")
+        expected = {"sh": (cluster.region("sh")["gateway"], f"http://{sh}"),
+                    "hk": (cluster.region("hk")["gateway"], public)}
         c.check(advertised_by(sh) == expected, advertised_by(sh))
         c.check(moved_to(sh, bob) == public, "moved gives api_url")
         check_forwards(sh, bob)
@@ -137,10 +117,10 @@ def wildcard_addresses():
 
     with running("sh,hk", edit) as cluster:
         bob = cluster.json("user", "create", "bob", "--home", "hk")["uin"]
-        sh = api_cluster.of(cluster, "api", "sh").replace("0.0.0.0", "127.0.0.1")
+        sh = cluster.address("sh").replace("0.0.0.0", "127.0.0.1")
         c.wait_for("the regions hold the same", cluster.equal)
-        with gateway_process(cluster) as (_, _, stateless):
-            for address in (sh, stateless):
+        with cluster.gateway() as gateway:
+            for address in (sh, gateway.api):
                 told = [one for pair in advertised_by(address).values() for one in pair]
                 for one in [*told, moved_to(address, bob)]:
                     c.check(not ipaddress.ip_address(split(one)[0]).is_unspecified,
@@ -224,12 +204,6 @@ def check_zeromq_clients(endpoint):
                 check_hello(sock, envelope)
 
 
-def zeromq_clients():
-    with running("sh") as cluster, gateway_process(cluster) as (_, stateless, _):
-        check_zeromq_clients(api_cluster.zmq_of(cluster, "sh"))
-        check_zeromq_clients(stateless)
-
-
 # ---- HTTP
 
 def request(line, *fields, body=""):
@@ -308,13 +282,6 @@ def check_served_requests(address):
     c.check(status == 413 and fields["Access-Control-Allow-Origin"] == ORIGIN, fields.items())
 
 
-def http_conformance():
-    with running("sh", lambda text: f'api_origins = "{ORIGIN}"\n{text}') as cluster:
-        address = api_cluster.of(cluster, "api", "sh")
-        check_refused_requests(address)
-        check_served_requests(address)
-
-
 def check_going_away(address, stop):
     streams = [api.WebSocket(address) for _ in range(3)]
     for stream in streams:
@@ -327,24 +294,14 @@ def check_going_away(address, stop):
             c.check(closed.code == 1001, closed)
 
 
-def websocket_shutdown():
-    with running("sh") as cluster:
-        with gateway_process(cluster) as (process, _, address):
-            def stop():
-                process.terminate()
-                c.check(process.wait(timeout=60) == 0, "the gateway ends in order")
-            check_going_away(address, stop)
-        check_going_away(api_cluster.of(cluster, "api", "sh"), cluster.down)
+def stock_clients():
+    with running("sh", api_origins=ORIGIN) as cluster, cluster.gateway() as gateway:
+        for endpoint in (cluster.region("sh")["gateway"], gateway.endpoint):
+            check_zeromq_clients(endpoint)
+        check_refused_requests(cluster.address("sh"))
+        check_served_requests(cluster.address("sh"))
+        check_going_away(gateway.api, lambda: c.same(gateway.end(), 0, "the gateway's exit code"))
+        check_going_away(cluster.address("sh"), cluster.down)
 
 
-def main():
-    cases = {case.__name__: case for case in (
-        ipv6, listen_addresses, wildcard_addresses, zeromq_clients, http_conformance,
-        websocket_shutdown)}
-    for name in sys.argv[1:] or cases:
-        began = time.monotonic()
-        cases[name]()
-        print(f"{name}: done in {time.monotonic() - began:.0f} s", flush=True)
-
-
-main()
+c.main(alone=(ipv6, listen_addresses, wildcard_addresses, stock_clients))

@@ -7,12 +7,10 @@ import pathlib
 import re
 import shutil
 import signal
-import sys
 
-import cluster as c
-from harness.etcd import Etcd, free_ports
-from node_cluster import NodeCluster, Traffic
-from traffic import metric
+import harness as c
+from harness import Traffic, free_ports
+from harness.etcd import Etcd
 
 
 def home(cluster, user):
@@ -25,10 +23,8 @@ def mending(cluster):
 
 def failover():
     """hk goes on for sh although it has lost a zone itself, and sh returns with nodes."""
-    with NodeCluster("sh,hk,ca") as cluster:
-        cluster.up()
-        with Traffic(cluster, "ca") as traffic:
-            traffic.keeps_order = False
+    with c.Cluster("sh,hk,ca") as cluster:
+        with Traffic(cluster, ordered=False) as traffic:
             cluster.run("zone", "kill", "hk/a")
             cluster.run("region", "kill", "sh")
             cluster.run("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh",
@@ -45,10 +41,8 @@ def failover():
 
 
 def moves():
-    with NodeCluster() as cluster:
-        cluster.up()
-        with Traffic(cluster) as traffic:
-            traffic.keeps_order = False
+    with c.Cluster() as cluster:
+        with Traffic(cluster, ordered=False) as traffic:
             cluster.run("region", "add", "eu", "--from", "hk", "--nodes", 3, timeout=300)
             cluster.run("user", "migrate", "sender0", "--to", "eu")
             cluster.run("zone", "kill", "sh/b")
@@ -62,22 +56,19 @@ def moves():
 
 
 def convert():
-    with NodeCluster("sh,hk", nodes=0) as cluster:
-        cluster.up()
+    with c.Cluster("sh,hk", nodes=0) as cluster:
         with Traffic(cluster) as traffic:
             for region in ("sh", "hk"):
                 c.check(len(cluster.json("node", "convert", region)["nodes"]) == 3, "three nodes")
                 traffic.flows(f"after {region} is converted")
             cluster.await_whole()
-            traffic.doors = [node["api"] for node in cluster.region("sh")["node"]]
             cluster.run("zone", "kill", "sh/a")
             traffic.flows("without the node that has the daemon's directory")
 
 
 def convert_after_failover():
     """A region that was failed over gets no record, and its nodes must not wait for one."""
-    with NodeCluster("sh,hk", nodes=0) as cluster:
-        cluster.up()
+    with c.Cluster("sh,hk", nodes=0) as cluster:
         cluster.create("alice", "sh")
         cluster.run("verify")
         cluster.run("region", "kill", "sh")
@@ -89,16 +80,13 @@ def convert_after_failover():
 
 def lease():
     """Losing a zone keeps the lease. Losing all nodes ends it, and nothing acknowledged is lost."""
-    with NodeCluster() as cluster:
-        cluster.edit("[coordination]\n", '[coordination]\nfence = "lease"\nlease_seconds = 4\n'
-                     "failover_seconds = 4\n")
-        cluster.run("up", "--detach", "--no-restart", timeout=180)
-        with Traffic(cluster) as traffic:
-            traffic.keeps_order = False
+    with c.Cluster(shards=3, up=False) as cluster:
+        cluster.replace("[coordination]\n", '[coordination]\nfence = "lease"\nlease_seconds = 4\n'
+                        "failover_seconds = 4\n")
+        cluster.up("--no-restart")
+        with Traffic(cluster, ordered=False) as traffic:
             cluster.signal_zone("a", signal.SIGKILL)
-            before = dict(traffic.sent)
-            c.wait_for("more than a lease's time passes",
-                       lambda: all(traffic.sent[name] > before[name] + 160 for name in before))
+            traffic.flows("for longer than a lease lasts", 80)
             c.check(home(cluster, "sender0") == "sh", "sh has kept its users")
             # What sh accepts now reaches hk only through the replicas that outlive the nodes.
             cluster.signal(lambda one: one["region"] == "hk", signal.SIGSTOP)
@@ -115,8 +103,8 @@ def lease():
 
 def replicas():
     """A replica is replaced, and a group is added and drained, while leaders change."""
-    with NodeCluster() as cluster:
-        cluster.edit("shards = ", "flush_seconds = 1\nshards = ")
+    with c.Cluster(shards=3, up=False) as cluster:
+        cluster.set_keys(flush_seconds=1)
         cluster.up()
         with Traffic(cluster) as traffic:
             cluster.run("zone", "kill", "sh/c")
@@ -125,7 +113,7 @@ def replicas():
             cluster.start_daemon("--region", "sh", "--role", "node", "--node", 3)
             address = cluster.region("sh")["replica"][2]["http"]
             c.wait_for("replica 3 is restored",
-                       lambda: metric(address, "homeport_replica_recovering") == 0, 120)
+                       lambda: cluster.metric(address, "homeport_replica_recovering") == 0, 120)
             c.wait_for("every replica has every entry", lambda: mending(cluster).get("complete"))
             cluster.run("zone", "kill", "sh/a")
             traffic.flows("with the restored replica")
@@ -133,10 +121,11 @@ def replicas():
             cluster.await_whole()
 
             ports = iter(free_ports(6))
-            cluster.edit('[[region]]\nname = "hk"', "".join(
+            cluster.replace('[[region]]\nname = "hk"', "".join(
                 f'[[region.replica]]\nendpoint = "tcp://127.0.0.1:{next(ports)}"\n'
                 f'http = "127.0.0.1:{next(ports)}"\nzone = "{zone}"\ngroup = 2\n\n'
                 for zone in "abc") + '[[region]]\nname = "hk"')
+            cluster.run("cert", "create")
             for number in (4, 5, 6):
                 cluster.start_daemon("--region", "sh", "--role", "replica", "--replica", number,
                                      "--new")
@@ -145,8 +134,7 @@ def replicas():
             cluster.run("node", "drain", "sh/1")
             c.check(cluster.json("queue", "group", "drain", *group, 1, timeout=200)["done"],
                     "group 1 is retired")
-            for process in cluster.own_processes[:1]:
-                process.kill()
+            cluster.children[0].kill()
             cluster.signal_zone("b", signal.SIGSTOP)
             traffic.flows("in group 2")
             cluster.signal_zone("b", signal.SIGCONT)
@@ -156,11 +144,12 @@ def etcd():
     """The regional store is an etcd with one member in each zone."""
     if shutil.which("etcd") is None:
         c.skip("no etcd here: apt-get install etcd-server")
-    with NodeCluster("sh") as cluster, Etcd(cluster.root) as members:
+    with c.Cluster("sh", shards=3, up=False) as cluster, Etcd(cluster.root) as members:
         table = re.search(r"(?s)\[region\.store\].*?\n\n", cluster.config_file.read_text())[0]
-        cluster.edit(table, f'[region.store]\nkind = "etcd"\nendpoints = {members.endpoints}\n\n')
+        cluster.replace(table,
+                        f'[region.store]\nkind = "etcd"\nendpoints = {members.endpoints}\n\n')
         cluster.up()
-        with Traffic(cluster, "sh") as traffic:
+        with Traffic(cluster) as traffic:
             c.check(cluster.when_calm("zone", "check", "sh/a")["ok"], "zone a can be lost")
             members.kill(0)
             cluster.run("zone", "kill", "sh/a")
@@ -178,6 +167,4 @@ def etcd():
 
 
 if __name__ == "__main__":
-    for story in sys.argv[1:]:
-        globals()[story]()
-        print(f"ok: {story}", flush=True)
+    c.main(alone=(failover, moves, convert, convert_after_failover, lease, replicas, etcd))

@@ -1,7 +1,5 @@
 """Regions with three nodes, as real processes. The arguments name the stories to run."""
 
-import contextlib
-import http.client
 import json
 import os
 import pathlib
@@ -9,14 +7,11 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import time
-import urllib.request
 
-from harness import api
-import cluster as c
-from harness.etcd import free_ports
-from node_cluster import BAD_REQUEST, NO_QUORUM, REFUSED, NodeCluster, Traffic
+import harness as c
+from harness import BAD_REQUEST, NO_QUORUM, REFUSED, Traffic, free_ports
+from harness.services import Services
 
 ALERTS = pathlib.Path(__file__).parents[2] / "docker/prometheus/alerts.yml"
 
@@ -38,13 +33,14 @@ def zombie_gives_no_stale_answer(cluster, traffic):
         users = traffic.names
         for user in users:
             cluster.run("record", "put", user, "notes", "key", "old")
-        waiting = [http.client.HTTPConnection(node["api"], timeout=30) for _ in users]
+        waiting = [cluster.api(node["api"]).connection for _ in users]
         for connection in waiting:
             connection.connect()
         cluster.signal_zone(zone, signal.SIGSTOP, "node")
         for user, connection in zip(users, waiting):
             cluster.run("record", "put", user, "notes", "key", "new")
-            connection.request("POST", f"/v1/users/{traffic.uins[user]}/records/notes", "{}")
+            connection.request("POST", f"/v1/users/{traffic.uins[user]}/records/notes", "{}",
+                               cluster.api("sh").always)
         cluster.signal_zone(zone, signal.SIGCONT, "node")
         for connection in waiting:
             answer = connection.getresponse()
@@ -54,8 +50,7 @@ def zombie_gives_no_stale_answer(cluster, traffic):
 
 
 def zones():
-    with NodeCluster() as cluster:
-        cluster.up()
+    with c.Cluster(shards=3) as cluster:
         cluster.run("node", "rebalance", "sh")
         check_status(cluster)
         with Traffic(cluster) as traffic:
@@ -82,8 +77,7 @@ def zones():
 
 
 def rebuild():
-    with NodeCluster() as cluster:
-        cluster.up()
+    with c.Cluster(shards=3) as cluster:
         region = pathlib.Path(cluster.data) / "sh"
         with Traffic(cluster) as traffic:
             for number, zone in enumerate("abc", 1):
@@ -133,8 +127,7 @@ def fail_a_drill(cluster):
 
 
 def commands():
-    with NodeCluster() as cluster:
-        cluster.up()
+    with c.Cluster(shards=3) as cluster:
         with Traffic(cluster) as traffic:
             c.check(cluster.when_calm("zone", "check", "sh/a")["ok"], "zone a can be lost")
             cluster.run("zone", "block", "sh/a")
@@ -168,8 +161,10 @@ def commands():
             cluster.run("node", "remove", "sh/d")
             cluster.config_file.write_text(with_d)  # As if the command had been interrupted.
             cluster.refused(REFUSED, "has not ended", "node", "add", "sh/d")
-            for zone in "dbc":
+            for zone in "db":
                 cluster.run("node", "remove", f"sh/{zone}")
+            cluster.refused(REFUSED, "--allow-one-copy", "node", "remove", "sh/c")
+            cluster.run("node", "remove", "sh/c", "--allow-one-copy")
             cluster.refused(REFUSED, "caught-up copy", "node", "remove", "sh/1")
             traffic.flows("by the last node")
             cluster.run("node", "add", "sh/b")
@@ -178,21 +173,17 @@ def commands():
 
 def addresses():
     """The first node listens where the region's daemon would, and serves what the alerts need."""
-    with NodeCluster("sh") as cluster:
+    with c.Cluster("sh", up=False) as cluster:
         address = cluster.region("sh")["http"]
-        listen = address.replace("127.0.0.1", "127.0.0.2")
-        cluster.edit(f'http = "{address}"\n', f'http = "{address}"\nhttp_listen = "{listen}"\n')
-        cluster.start_daemon("--role", "coordinator")
-        cluster.start_daemon("--region", "sh", "--role", "coordinator")
-        for number in (1, 2, 3):
-            cluster.start_daemon("--region", "sh", "--role", "replica", "--replica", number)
-            cluster.start_daemon("--region", "sh", "--role", "node", "--node", number)
+        listen = f"127.0.0.1:{free_ports(1)[0]}"
+        cluster.replace(f'http = "{address}"\n',
+                        f'http = "{address}"\nhttp_listen = "{listen}"\n')
+        Services(cluster).start_all()
         asked = set(re.findall(r"\bhomeport_\w+_node_\w+", ALERTS.read_text()))
 
         def serves_them():
-            with contextlib.suppress(OSError):
-                page = urllib.request.urlopen(f"http://{listen}/metrics", timeout=10).read()
-                return asked and asked <= set(re.findall(r"(?m)^\w+", page.decode()))
+            page = cluster.fetch(listen, "/metrics")[1]
+            return asked and asked <= set(re.findall(r"(?m)^\w+", page))
 
         c.wait_for(f"node 1 serves {asked}", serves_them)
         cluster.await_whole()
@@ -200,24 +191,20 @@ def addresses():
 
 
 def foreign_directories():
-    with NodeCluster() as cluster:
-        cluster.up()
+    with c.Cluster(shards=3) as cluster:
         cluster.down()
         data = pathlib.Path(cluster.data)
         (data / "sh/node-2").rename(data / "kept")
         for other, words in (("sh/node-3", "node 3"), ("hk/node-2", "hk"), ("sh/replica-2", "")):
             shutil.copytree(data / other, data / "sh/node-2")
-            done = subprocess.run(cluster.daemon_command("--region", "sh", "--role", "node",
-                                                         "--node", 2),
-                                  capture_output=True, text=True, timeout=60)
-            c.check(done.returncode == BAD_REQUEST and words in done.stderr, done)
+            node = cluster.start_daemon("--region", "sh", "--role", "node", "--node", 2)
+            c.check(node.wait(60) == BAD_REQUEST and words in node.said(), node.said())
             shutil.rmtree(data / "sh/node-2")
 
 
 def separate_hosts():
-    """The operator's machine, and that of a new node, have only a configuration file."""
-    with NodeCluster("sh") as cluster:
-        cluster.up()
+    """The operator's machine, and that of a new node, have only a configuration and certificates."""
+    with c.Cluster("sh") as cluster:
         cluster.run("user", "create", "alice", "--home", "sh")
         ports = free_ports(2)
         host = pathlib.Path(cluster.root) / "host"
@@ -231,6 +218,8 @@ def separate_hosts():
             subprocess.run([cluster.bin, "--config", host / "cluster.toml", *args], check=True,
                            capture_output=True, timeout=120)
 
+        shutil.copytree(cluster.certs, host / "certs")
+        operate("cert", "create")
         operate("node", "add", "sh/4")
         node = cluster.start_daemon("--region", "sh", "--role", "node", "--node", 4,
                                     config=host / "cluster.toml")
@@ -243,26 +232,15 @@ def separate_hosts():
 
 def long_poll():
     """A long poll and a standalone gateway outlive the node that served them."""
-    with NodeCluster("sh") as cluster:
-        cluster.up()
-        address = f"127.0.0.1:{free_ports(1)[0]}"
-        cluster.start_daemon("--region", "sh", "--role", "gateway", "--api", address,
-                             "--gateway", "tcp://127.0.0.1:0", "--http", "127.0.0.1:0")
+    with c.Cluster("sh") as cluster:
+        address = cluster.gateway().api
         cluster.create("alice", "sh")
         bob = cluster.create("bob", "sh")
-
-        def first_sync():
-            try:
-                status, page = api.Api(address).post("/v1/sync", {"user": bob})
-            except OSError:
-                return None
-            return page if status == 200 else None
-
-        page = c.wait_for("the gateway serves", first_sync)
+        client, page = cluster.api(address), cluster.client(address)("sync", user=bob)
         for zone in "abc":
-            poll = http.client.HTTPConnection(address, timeout=60)
+            poll = cluster.api(address).connection
             poll.request("POST", "/v1/sync", json.dumps(
-                {"user": bob, "snapshot": page["snapshot"], "wait_ms": 50000}))
+                {"user": bob, "snapshot": page["snapshot"], "wait_ms": 50000}), client.always)
             cluster.run("zone", "kill", f"sh/{zone}")
             cluster.run("send", "--from", "alice", "--to", "bob", zone)
             page = json.loads(poll.getresponse().read())
@@ -272,6 +250,5 @@ def long_poll():
 
 
 if __name__ == "__main__":
-    for story in sys.argv[1:]:
-        globals()[story]()
-        print(f"ok: {story}", flush=True)
+    c.main(alone=(zones, rebuild, commands, addresses, foreign_directories, separate_hosts,
+                  long_poll))

@@ -15,9 +15,8 @@ import subprocess
 import urllib.parse
 import urllib.request
 
-import cluster as c
+import harness as c
 import issuer
-from secure_cluster import SecureCluster
 
 ALGORITHMS = ("ES256", "RS256")
 REGIONS = ("sh", "hk")
@@ -191,7 +190,7 @@ def main():
     for program in ("node", "npm"):
         if shutil.which(program) is None:
             c.skip(f"no {program} here: apt-get install nodejs npm")
-    with SecureCluster(",".join(REGIONS), up=False) as cluster:
+    with c.Cluster(",".join(REGIONS), up=False) as cluster:
         provider = Provider(pathlib.Path(cluster.root, "provider"))
         story = Story(cluster, provider)
         try:

@@ -13,10 +13,9 @@ import shutil
 import subprocess
 import sys
 
-import api_cluster
-import cluster as c
+import harness as c
 import issuer
-from secure_cluster import REFUSED, UNAUTHENTICATED, SecureCluster, run_stories
+from harness import REFUSED, UNAUTHENTICATED, run_stories
 
 IN_NAMESPACE = "--in-namespace"
 PRIVATE_TEXT = "words for alice alone"
@@ -181,11 +180,11 @@ def processes(w):
     cluster = w.cluster
     commands = (*READS_OF_BODIES, *OF_OPERATORS, *OF_ADMINS, ("user", "list"))
     stolen = [Person(cluster, name, "--cert", cluster.certs / f"{name}.crt")
-              for name in ("sh-gateway", "hk-node")]
+              for name in ("sh-gateway", "hk-node-1")]
     w.check_refused(stolen, commands)
     w.await_record("gateway", "", "REFUSED")
     w.check_refused([Person(cluster, "anonymous")], commands, (UNAUTHENTICATED, REFUSED))
-    status, _ = cluster.api("sh", cert=cluster.certs / "sh-gateway.crt").post(
+    status, _ = cluster.api("sh", None, cert=cluster.certs / "sh-gateway.crt").post(
         "/v1/sync", {"user": w.alice})
     c.check(status in (401, 403), f"a gateway's certificate over HTTP: {status}")
     for cert in (None, cluster.certs / "sh-gateway.crt"):
@@ -261,7 +260,7 @@ def failover_without_provider(w):
     c.wait_for("hk misses the provider",
                lambda: w.cluster.metrics(successor)["homeport_token_keys_stale"])
     w.cluster.run("verify")
-    w.cluster.kill("all", "sh")
+    w.cluster.kill_region("sh")
     admin = w.people["admin", "cert"]
     done = admin.json("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")
     c.check(done["missing"] == 0, done)
@@ -306,11 +305,11 @@ def exposure_in_namespace():
         return (re.findall(r".*\binsecure\b.*", logs), cluster.json("status")["warnings"],
                 re.findall(r"warning: .*", cluster.run("status").decode()))
 
-    with api_cluster.running("sh,hk", expose_sh) as cluster:
+    with c.Cluster(secure=False, shards=1, edit=expose_sh) as cluster:
         for found in warnings(cluster):  # hk listens only on loopback.
             c.check(len(found) == 1 and re.search(r"sh.* 0\.0\.0\.0:.*TLS.*authentic", found[0]),
                     found)
-    with SecureCluster("sh", shards=1, edit=expose_sh) as cluster:
+    with c.Cluster("sh", shards=1, edit=expose_sh) as cluster:
         c.check(not any(warnings(cluster)), warnings(cluster))
         cluster.down()
         cluster.edit(lambda text: text.replace('tls = "require"', 'tls = "prefer"'))
@@ -328,7 +327,7 @@ def main():
 
     if any(story.__name__ in names for story in SHARED):
         with (issuer.KeyServer() as provider,
-              SecureCluster("sh,hk,ca", up=False, options=["--no-restart"]) as cluster):
+              c.Cluster("sh,hk,ca", up=False, shards=1, restart=False) as cluster):
             provider.jwks = json.loads((cluster.certs / "token.jwks").read_text())
             cluster.edit(lambda text: re.sub(r"(?m)^keys = .*$", f'jwks_url = "{provider.url}"',
                                              text))

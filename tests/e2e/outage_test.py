@@ -2,6 +2,8 @@
 
 Arguments select cases by name. `full_store` needs the right to mount a file system, and
 `stuck_loop` the right to trace the daemon. Without that right, only that case is skipped.
+The cases that break one row store or one event loop use a single daemon, because a region with
+nodes would go on writing.
 """
 
 import concurrent.futures
@@ -15,14 +17,10 @@ import pathlib
 import re
 import signal
 import subprocess
-import sys
 import time
 
-from harness import api
-import api_cluster
-import cluster as c
+import harness as c
 from harness import disks
-from directories_test import Daemon
 
 ALERTS = pathlib.Path(__file__).resolve().parents[2] / "docker/prometheus/alerts.yml"
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
@@ -38,8 +36,7 @@ class Region:
 
     def __init__(self, cluster):
         self.cluster = cluster
-        self.api = api_cluster.of(cluster, "api", "sh")
-        self.http = api_cluster.http_of(cluster, "sh")
+        self.http = cluster.region("sh")["http"]
         self.user = cluster.json("user", "create", "alice", "--home", "sh")["uin"]
         self.numbers = itertools.count(1)
         self.acknowledged = []
@@ -55,7 +52,7 @@ class Region:
         message = {"from": self.user, "to": self.user, "client_message_id": number,
                    "text": f"{number} {os.urandom(size).hex()}"}
         try:
-            status, response = api.Api(self.api).post("/v1/send", message)
+            status, response = self.cluster.api("sh").post("/v1/send", message)
         except (OSError, http.client.HTTPException) as error:
             return {"status": None, "detail": repr(error)}
         if status != 200:
@@ -70,14 +67,7 @@ class Region:
         return error
 
     def page(self, path):
-        """Returns the status and text of a monitoring page. The status is None without a daemon."""
-        with contextlib.closing(http.client.HTTPConnection(self.http, timeout=30)) as connection:
-            try:
-                connection.request("GET", path)
-                response = connection.getresponse()
-                return response.status, response.read().decode()
-            except (OSError, http.client.HTTPException) as error:
-                return None, repr(error)
+        return self.cluster.fetch(self.http, path)
 
     def gauges(self):
         """Returns the gauge accepts_writes and the causes whose problem gauge is 1."""
@@ -129,13 +119,10 @@ class Region:
         c.wait_for("every acknowledged message arrives once", lambda: kept() == self.acknowledged)
 
 
-def new_cluster(coordination="", options=()):
+def new_cluster(coordination="", **options):
     """Returns a cluster that is not started. `coordination` has further keys of that table."""
-    cluster = c.Cluster(regions="sh", up=False, options=options)
-    cluster.run("init", "--regions", "sh", "--shards", 1)
-    config = pathlib.Path(cluster.data, "cluster.toml")
-    config.write_text("flush_seconds = 1\n" + config.read_text().replace(
-        "[coordination]\n", "[coordination]\n" + coordination))
+    cluster = c.Cluster("sh", shards=1, up=False, flush_seconds=1, **options)
+    cluster.replace("[coordination]\n", "[coordination]\n" + coordination)
     return cluster
 
 
@@ -144,17 +131,6 @@ def running(cluster):
     with cluster:
         cluster.up()
         yield Region(cluster)
-
-
-@contextlib.contextmanager
-def paused(*pids):
-    for pid in pids:
-        os.kill(pid, signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        for pid in pids:
-            os.kill(pid, signal.SIGCONT)
 
 
 @contextlib.contextmanager
@@ -190,7 +166,7 @@ def check_error(error, title, words):
 
 def no_quorum():
     with running(new_cluster()) as region, concurrent.futures.ThreadPoolExecutor() as pool:
-        with paused(region.pid("replica", 2), region.pid("replica", 3)):
+        with c.paused(region.pid("replica", 2), region.pid("replica", 3)):
             region.wait_for_cause("no_quorum")  # No client has tried to write.
             refused = pool.submit(region.send)
             region.check_operator_sees("no_quorum")
@@ -200,7 +176,7 @@ def no_quorum():
         before = len(region.acknowledged)
         refused = pool.submit(region.send_until_refused)
         c.wait_for("the client writes", lambda: len(region.acknowledged) > before + 10)
-        with paused(region.pid("replica", 1), region.pid("replica", 3)):
+        with c.paused(region.pid("replica", 1), region.pid("replica", 3)):
             region.check_operator_sees("no_quorum")
             check_error(refused.result(), "NO_QUORUM", "replicas 1")
         region.check_healthy()
@@ -209,7 +185,7 @@ def no_quorum():
 
 def full_store():
     """Only the row store's disk is full, so the replicas must not get the blame."""
-    cluster = new_cluster()
+    cluster = new_cluster(nodes=0, on_disk=True)
     store = os.path.join(cluster.data, "sh", "store")
     os.mkdir(store)
     try:
@@ -235,7 +211,7 @@ def full_store():
 
 def failing_store():
     """A flush fails with an error other than ENOSPC. The daemon may resume, or exit and restart."""
-    with running(new_cluster()) as region:
+    with running(new_cluster(nodes=0)) as region:
         data = pathlib.Path(region.cluster.data)
         store, aside = data / "sh/store", data / "sh/store-aside"
         store.rename(aside)
@@ -260,14 +236,14 @@ def failing_store():
 
 def lost_lease():
     with running(new_cluster('fence = "lease"\nlease_seconds = 3\n')) as region:
-        with paused(region.pid("coordinator")):
+        with c.paused(region.pid("coordinator")):
             region.check_operator_sees("lease_lost")
             check_error(region.send(), "UNAVAILABLE", "lease")
         region.check_healthy()
 
 
 def stuck_loop():
-    with running(new_cluster()) as region, concurrent.futures.ThreadPoolExecutor() as pool:
+    with running(new_cluster(nodes=0)) as region, concurrent.futures.ThreadPoolExecutor() as pool:
         try:
             with main_thread_paused(region.pid("region")):
                 refused = pool.submit(region.send)
@@ -287,7 +263,7 @@ def restart():
 
 
 def check_death_needs_operator(role, replica, cause):
-    with running(new_cluster(options=["--no-restart"])) as region:
+    with running(new_cluster(restart=False)) as region:
         region.check_healthy()
         os.kill(region.pid(role, replica), signal.SIGKILL)
         done = region.status("--check", "--output", "json")
@@ -299,13 +275,9 @@ def check_death_needs_operator(role, replica, cause):
 
 def standalone_gateway():
     with running(new_cluster()) as region:
-        log = pathlib.Path(region.cluster.root, "gateway.log")
-        with Daemon(region.cluster, "--region", "sh", "--role", "gateway", "--log-file", log,
-                    "--gateway", "tcp://127.0.0.1:0", "--api", "127.0.0.1:0",
-                    "--http", "127.0.0.1:0") as gateway:
-            gateway.wait_for("it starts", lambda: log.exists() and " http=" in log.read_text())
-            region.http = re.search(r" http=(\S+)", log.read_text())[1]
-            with paused(region.pid("replica", 2), region.pid("replica", 3)):
+        with region.cluster.gateway() as gateway:
+            region.http = gateway.http
+            with c.paused(region.pid("replica", 2), region.pid("replica", 3)):
                 region.wait_for_cause("no_quorum")
             c.wait_for("/readyz succeeds", lambda: region.page("/readyz")[0] == 200)
 
@@ -318,14 +290,5 @@ def dead_coordinator():
     check_death_needs_operator("coordinator", None, "coordination_down")
 
 
-def main():
-    cases = {case.__name__: case for case in (
-        no_quorum, full_store, failing_store, lost_lease, stuck_loop, dead_replica,
-        dead_coordinator, restart, standalone_gateway)}
-    for name in sys.argv[1:] or cases:
-        began = time.monotonic()
-        cases[name]()
-        print(f"{name}: done in {time.monotonic() - began:.0f} s", flush=True)
-
-
-main()
+c.main(alone=(no_quorum, full_store, failing_store, lost_lease, stuck_loop, dead_replica,
+              dead_coordinator, restart, standalone_gateway))

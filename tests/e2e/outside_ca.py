@@ -4,7 +4,7 @@ import pathlib
 import shutil
 import subprocess
 
-import cluster as c
+import harness as c
 
 KEY_OPTIONS = {"rsa": ("rsa:2048",), "ec": ("ec", "-pkeyopt", "ec_paramgen_curve:P-256")}
 AUTHORITY = "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign,cRLSign\n"

@@ -1,36 +1,19 @@
 """Request deadlines, load shedding and their configuration. See docs/overload.md."""
 
-import contextlib
 import itertools
 import json
-import os
 import pathlib
 import select
-import signal
 import subprocess
-import sys
 import time
-import urllib.request
 
-from harness import api
-import api_cluster
-import cluster as c
+import harness as c
 import sdk_build
-from node_cluster import BAD_REQUEST, NodeCluster
-from secure_cluster import run_stories
+from harness import BAD_REQUEST
 
 TIMEOUT_HEADER = "Homeport-Timeout-Ms"
+WAITING, SHEDDING = "homeport_region_commands_waiting", "homeport_region_shedding"
 message_ids = itertools.count(1)
-
-
-def metric(addresses, name):
-    """Returns the sum of homeport_region_`name` over these monitoring ports."""
-    values = []
-    for address in addresses:
-        with urllib.request.urlopen(f"http://{address}/metrics", timeout=60) as page:
-            values += [float(line.split()[-1]) for line in page.read().decode().splitlines()
-                       if line.startswith(f"homeport_region_{name}{{")]
-    return sum(values)
 
 
 def message(sender, receiver, text):
@@ -38,13 +21,8 @@ def message(sender, receiver, text):
             "client_message_id": str(next(message_ids))}
 
 
-def texts_of(cluster, user):
-    return [body.decode() for _, body in cluster.inbox(user)[0]]
-
-
 def bad_keys():
-    with c.Cluster(up=False) as cluster:
-        cluster.run("init", "--regions", "sh")
+    with c.Cluster("sh", up=False) as cluster:
         config = pathlib.Path(cluster.data, "cluster.toml")
         good = config.read_text()
         for key, values in (("overload_control", ('"off"', 0)), ("api_threads", (-1, 65, 1.5)),
@@ -57,8 +35,8 @@ def bad_keys():
             c.check(done.returncode > 0 and key in done.stderr, done)
 
 
-def check_bad_timeouts(address, send):
-    client, stream = api.Api(address), api.WebSocket(address)
+def check_bad_timeouts(cluster, send):
+    client, stream = cluster.api("sh"), cluster.websocket("sh")
     for value in (0, -1, 1.5, 3600001, 1 << 32, "5s", True, None):
         status, problem = client.request("POST", "/v1/send", send, {TIMEOUT_HEADER: str(value)})
         c.check(status == 400 and TIMEOUT_HEADER in problem["detail"], (value, problem))
@@ -71,22 +49,9 @@ def check_bad_timeouts(address, send):
     c.check("hello" in stream.receive(), "the largest timeout is accepted on a WebSocket")
 
 
-@contextlib.contextmanager
-def replicas_stopped(cluster):
-    pids = [process["pid"] for process in cluster.processes() if process["role"] == "replica"]
-    c.check(len(pids) == 3 and min(pids) > 0, pids)
-    try:
-        for pid in pids:
-            os.kill(pid, signal.SIGSTOP)
-        yield
-    finally:
-        for pid in pids:
-            os.kill(pid, signal.SIGCONT)
-
-
-def let_sends_expire(address, sender, receiver):
+def let_sends_expire(cluster, sender, receiver):
     timeout_ms = 200
-    client, stream = api.Api(address), api.WebSocket(address)
+    client, stream = cluster.api("sh"), cluster.websocket("sh")
     stream.send({"id": 1, "timeout_ms": timeout_ms, "send": message(sender, receiver, "WebSocket")})
     response = client.request("POST", "/v1/send", message(sender, receiver, "HTTP"),
                               {TIMEOUT_HEADER: timeout_ms})[1]
@@ -100,36 +65,35 @@ def let_sends_expire(address, sender, receiver):
 
 
 def deadlines():
-    with api_cluster.running("sh", options=("--processes",)) as cluster:
-        address = api_cluster.of(cluster, "api", "sh")
-        monitors = [api_cluster.http_of(cluster, "sh")]
-        alice, bob = (api.create(address, "user", name) for name in ("alice", "bob"))
-        check_bad_timeouts(address, message(alice, bob, "bad timeout"))
-        patient = api.WebSocket(address)
-        c.wait_for("the region is idle", lambda: metric(monitors, "commands_waiting") == 0)
-        with replicas_stopped(cluster):
+    """Only a single daemon reads without its replicas, which shows what has arrived there."""
+    with c.Cluster("sh", nodes=0, shards=1) as cluster:
+        alice, bob = (cluster.create(name, "sh") for name in ("alice", "bob"))
+        check_bad_timeouts(cluster, message(alice, bob, "bad timeout"))
+        patient = cluster.websocket("sh")
+        c.wait_for("the region is idle", lambda: cluster.metric("sh", WAITING) == 0)
+        with c.paused(*cluster.pids("sh", ["replica"])):
             patient.send({"id": 1, "timeout_ms": 60000, "send": message(alice, bob, "first")})
-            c.wait_for("the first send has started", lambda: metric(monitors, "commands_waiting"))
-            let_sends_expire(address, alice, bob)
+            c.wait_for("the first send has started", lambda: cluster.metric("sh", WAITING))
+            let_sends_expire(cluster, alice, bob)
         patient.receive()
         last = message(alice, bob, "last")
-        c.wait_for("writes resume", lambda: api.Api(address).post("/v1/send", last)[0] == 200)
-        c.wait_for("the last message arrives", lambda: "last" in texts_of(cluster, "bob"))
-        c.check(texts_of(cluster, "bob") == ["first", "last"], texts_of(cluster, "bob"))
+        c.wait_for("writes resume", lambda: cluster.api("sh").post("/v1/send", last)[0] == 200)
+        c.wait_for("the last message arrives", lambda: "last" in cluster.texts("bob"))
+        c.check(cluster.texts("bob") == ["first", "last"], cluster.texts("bob"))
 
 
 class Observer:
     """Uses a region during a flood, and records which signs of overload it has yet to see."""
 
-    def __init__(self, cluster, address, monitors):
-        self.cluster, self.address, self.monitors = cluster, address, monitors
-        self.senders = [api.create(address, "user", f"sender{n}") for n in range(8)]
-        self.receiver = api.create(address, "user", "receiver")
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.senders = [cluster.create(f"sender{n}", "sh") for n in range(8)]
+        self.receiver = cluster.create("receiver", "sh")
         self.unseen = {"shedding", "HTTP refusal", "benchmark refusal"}
         self.acknowledged, self.refused = set(), set()
 
     def poll(self):
-        if not metric(self.monitors, "shedding"):
+        if not self.cluster.metric("sh", SHEDDING):
             return
         for sender in self.senders:
             if "HTTP refusal" in self.unseen:
@@ -139,7 +103,7 @@ class Observer:
             self.cluster.run("status")
 
     def send(self, sender):
-        client, text = api.Api(self.address), str(next(message_ids))
+        client, text = self.cluster.api("sh"), str(next(message_ids))
         status, response = client.post("/v1/send", message(sender, self.receiver, text))
         c.check(status in (200, 429, 503), response)
         if status == 200:
@@ -152,15 +116,15 @@ class Observer:
             self.unseen.remove("HTTP refusal")
 
     def check_recovery(self):
-        c.wait_for("shedding ends", lambda: metric(self.monitors, "shedding") == 0)
+        c.wait_for("shedding ends", lambda: self.cluster.metric("sh", SHEDDING) == 0)
         for sender in self.senders:
             text = f"after the flood, from {sender}"
             send = message(sender, self.receiver, text)
-            c.wait_for(text, lambda: api.Api(self.address).post("/v1/send", send)[0] == 200)
+            c.wait_for(text, lambda: self.cluster.api("sh").post("/v1/send", send)[0] == 200)
             self.acknowledged.add(text)
         c.wait_for("the acknowledged messages arrive",
-                   lambda: self.acknowledged <= set(texts_of(self.cluster, "receiver")))
-        c.check(self.refused.isdisjoint(texts_of(self.cluster, "receiver")),
+                   lambda: self.acknowledged <= set(self.cluster.texts("receiver")))
+        c.check(self.refused.isdisjoint(self.cluster.texts("receiver")),
                 "a refused message never arrives")
 
 
@@ -181,13 +145,13 @@ def flood(cluster, seconds, meanwhile):
     finally:
         bench.kill()
         bench.wait()
-    said = (root / "bench.err").read_text()
+    said = bench.said()
     c.check(bench.returncode == 0 and "verified" in said, said)
-    return json.loads((root / "bench.out").read_text())["send"]
+    return json.loads(bench.out.read_text())["send"]
 
 
-def check_overload(cluster, address, monitors):
-    observer = Observer(cluster, address, monitors)
+def check_overload(cluster):
+    observer = Observer(cluster)
     for seconds in (3, 8, 20):  # On a slow machine, a short flood may end before it is observed.
         sends = flood(cluster, seconds, observer.poll)
         if sends["refused"] > 0 and sends["acknowledged"] > 0:
@@ -200,25 +164,21 @@ def check_overload(cluster, address, monitors):
 
 
 def daemon():
-    with api_cluster.running("sh") as cluster:
-        check_overload(cluster, api_cluster.of(cluster, "api", "sh"),
-                       [api_cluster.http_of(cluster, "sh")])
+    with c.Cluster("sh", nodes=0, processes=False, shards=1, on_disk=True) as cluster:
+        check_overload(cluster)
 
 
 def nodes():
-    with NodeCluster(regions="sh") as cluster:
-        cluster.up()
+    with c.Cluster("sh", shards=3, on_disk=True) as cluster:
         cluster.await_whole()
-        tables = cluster.region("sh")["node"]
-        check_overload(cluster, tables[0]["api"], [node["http"] for node in tables])
+        check_overload(cluster)
 
 
 def sdk():
     """The outboxes of the TypeScript SDK deliver once and in order while their users are shed."""
     sdk_build.build()
-    with api_cluster.running("sh") as cluster:
-        settings = json.dumps({"urls": ["http://" + api_cluster.of(cluster, "api", "sh")]})
-        with sdk_build.node(sdk_build.SDK / "build/tests/cluster/shed.js", settings) as users:
+    with c.Cluster("sh", shards=1, on_disk=True) as cluster:
+        with sdk_build.program(cluster, "shed.js", cluster.urls()[:1]) as users:
             c.check(users.stdout.readline() == "ready\n", "the users connect")
             for seconds in (5, 10, 20):
                 flood(cluster, seconds, lambda: None)
@@ -229,5 +189,4 @@ def sdk():
             c.check(users.wait(timeout=240) == 0, "the inbox is right")
 
 
-run_stories(sys.argv[1:] or ("bad_keys", "deadlines", "daemon"),
-            (bad_keys, deadlines, daemon, nodes, sdk))
+c.main(alone=(bad_keys, deadlines, daemon, nodes, sdk))

@@ -6,16 +6,16 @@ import os
 import re
 import subprocess
 
-import cluster as c
-from traffic import http_of, metric
+import harness as c
 
 
 class Replica:
     """Its directory and a copy of the configuration in a folder of its own, as on another machine."""
 
     def __init__(self, cluster, number):
+        self.cluster = cluster
         self.number = number
-        self.http = http_of(cluster, "orders")[number]
+        self.http = cluster.region("orders")["replica"][number - 1]["http"]
         self.folder = os.path.join(cluster.root, f"machine-{number}")
         self.daemon = os.path.join(os.path.dirname(cluster.bin), "homeportd")
         self.process = None
@@ -28,7 +28,7 @@ class Replica:
         self.process = subprocess.Popen(
             [self.daemon, "--config", os.path.join(self.folder, "cluster.toml"), "--region", "orders", "--role", "replica",
              "--replica", str(self.number), "--alone", "--log-file", os.path.join(self.folder, "log")])
-        c.wait_for(f"replica {self.number} takes part", lambda: metric(self.http, "homeport_replica_admitted") == 1)
+        c.wait_for(f"replica {self.number} takes part", lambda: self.cluster.metric(self.http, "homeport_replica_admitted") == 1)
 
     def kill(self):
         if self.process is not None:
@@ -107,8 +107,8 @@ def story(cluster, replicas, writers):
 
 
 def main():
-    with c.Cluster(regions="orders", up=False) as cluster:
-        cluster.run("init", "--regions", "orders", "--shards", "1")
+    # A queue has no nodes. tls_test.py runs it with TLS.
+    with c.Cluster("orders", nodes=0, secure=False, shards=1, up=False) as cluster:
         replicas = [Replica(cluster, number) for number in (1, 2, 3)]
         writers = []
         try:

@@ -6,8 +6,7 @@ import re
 import signal
 import subprocess
 
-import cluster as c
-import traffic as t
+import harness as c
 
 
 def failed(cluster, code, *args):
@@ -40,7 +39,7 @@ def refused(cluster):
 
 def added_by_two(cluster):
     """Two operators at once: one of them adds it, the other one is told so and looks on."""
-    both = [subprocess.Popen(cluster.command(["region", "add", "tk", "--from", "hk", "--output", "json"]),
+    both = [subprocess.Popen(cluster.command(["region", "add", "tk", "--from", "hk", "--nodes", 3, "--output", "json"]),
                              stdout=subprocess.PIPE, stderr=subprocess.PIPE) for _ in range(2)]
     ended = [(*one.communicate(timeout=240), one.returncode) for one in both]
     c.check([code for _, _, code in ended] == [0, 0], ended)
@@ -51,16 +50,15 @@ def added_by_two(cluster):
     return json.loads(ended[told.index(False)][0])
 
 
-def added(cluster, sender):
+def added(cluster, traffic):
     """The supervisor is told nothing: it reads the configuration. Daemons start again one by one; messages go on."""
-    sender.flows("messages before")
-    before = {r: cluster.find("region", r)["pid"] for r in ("sh", "hk")}
+    before = {r: set(cluster.pids(r)) for r in ("sh", "hk")}
     answer = added_by_two(cluster)
     c.check(answer["region"] == "tk" and answer["from"] == "hk" and answer["journal"] > 0, f"{answer}")
     c.check(answer["incarnation"] == 4, "a number is left out, so that names stay where they are")
     c.check(regions(cluster) == ["sh", "hk", "tk"], "it is a region")
-    c.check(all(cluster.find("region", r)["pid"] != pid for r, pid in before.items()), "the others know it")
-    sender.flows("messages afterwards")
+    c.check(all(pids.isdisjoint(cluster.pids(r)) for r, pids in before.items()), "the others know it")
+    traffic.flows("afterwards")
 
 
 def lived_in(cluster, region):
@@ -74,16 +72,6 @@ def lived_in(cluster, region):
                lambda: f"from {region}".encode() in [body for _, body in cluster.inbox("dave")[0]])
 
 
-def killed(cluster, region):
-    """Its daemon, which may be starting again just now."""
-    pid = c.wait_for(f"the daemon of {region}", lambda: cluster.find("region", region)["pid"])
-    try:
-        os.kill(pid, signal.SIGKILL)
-    except ProcessLookupError:
-        pass
-    cluster.restarted("region", region, None, pid)
-
-
 def knows(cluster, region, user, home):
     try:
         shown = cluster.json("user", "show", user, "--via", region)
@@ -94,14 +82,12 @@ def knows(cluster, region, user, home):
 
 def added_with_deaths(cluster):
     """A second one, from the first; every daemon is killed once while it is added."""
-    command = cluster.start("region", "add", "sg", "--from", "tk")
+    command = cluster.start("region", "add", "sg", "--from", "tk", "--nodes", 3)
     c.wait_for("it is a region", lambda: "sg" in regions(cluster))
     command.send_signal(signal.SIGKILL)  # nobody needs it any more
     command.wait()
-    c.wait_for("its daemon runs", lambda: any(p["region"] == "sg" and p["role"] == "region" and p["pid"]
-                                              for p in cluster.processes()))
     for region in ("sg", "tk", "sh", "hk"):
-        killed(cluster, region)
+        cluster.crash(region)
     cluster.run("user", "create", "erin", "--home", "sg", "--timeout", "110")
     # A killed daemon has lost its unflushed rows, and serves older reads until it has replayed them.
     for region in ("sg", "tk", "sh", "hk"):
@@ -116,33 +102,21 @@ def started_again(cluster):
 
 
 def main():
-    with c.Cluster(processes=True, regions="sh,hk") as cluster:
-        cluster.run("user", "create", "alice", "--home", "sh")
+    with c.Cluster(shards=1) as cluster:
         for user in ("bob", "dave"):
             cluster.run("user", "create", user, "--home", "hk")
         refused(cluster)
         print("ok: refused", flush=True)
-        sender = t.Sender(cluster)
-        sender.start()
-        try:
-            added(cluster, sender)
+        with c.Traffic(cluster, {"alice": "sh"}, native=["alice"]) as traffic:
+            added(cluster, traffic)
             print("ok: added", flush=True)
             lived_in(cluster, "tk")
             print("ok: lived_in tk", flush=True)
             added_with_deaths(cluster)
             print("ok: added_with_deaths", flush=True)
             lived_in(cluster, "sg")
-        finally:
-            sender.stop.set()
-            sender.join()
-        c.check(sender.failed is None, f"sending failed: {sender.failed}")
-        started_again(cluster)
-        c.wait_for("all that was acknowledged is with bob", lambda: set(sender.sent) <= set(t.read(cluster) or []), 120)
-        got = c.wait_for("bob's inbox", lambda: t.read(cluster))
-        c.check(len(got) == len(set(got)), "nothing twice")
-        missing = set(sender.sent) - set(got)
-        c.check(not missing, f"acknowledged and not there: {sorted(missing)[:5]}")
-        c.wait_for("all regions are equal", cluster.equal, 120)
+            traffic.stop()
+            started_again(cluster)
         print("ok: equal", flush=True)
 
 

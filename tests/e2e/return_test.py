@@ -4,16 +4,11 @@ acknowledged is delivered once, what both sides changed is a conflict, and its u
 import os
 import pathlib
 
-import cluster as c
-from harness import wan
+import harness as c
 
 BAD_REQUEST = 18
 REFUSED = 23
 RETURNS = int(os.environ.get("HOMEPORT_RETURNS", "3"))
-
-
-def texts(cluster, user):
-    return [body.decode() for _, body in cluster.inbox(user)[0]]
 
 
 def note(cluster, user, via="hk"):
@@ -94,7 +89,7 @@ def first_return(cluster, box):
     cut_off(cluster, box)
     one_replica_is_left(cluster)
     dies(cluster, box, 1)
-    c.check(texts(cluster, "bob") == [], "nobody else has them")
+    c.check(cluster.texts("bob") == [], "nobody else has them")
     c.check(note(cluster, "alice") == "before", "nor the record")
     cluster.run("record", "put", "anna", "notes", "one", "new", "--via", "hk")
     cluster.run("record", "delete", "anna", "notes", "two", "--via", "hk")
@@ -103,10 +98,10 @@ def first_return(cluster, box):
 
     done = comes_back(cluster, "sh-1")
     c.check(done["tail_entries"] > 0 and done["conflicts"] == 3, done)
-    c.wait_for("the messages have come", lambda: len(texts(cluster, "bob")) >= 11 and texts(cluster, "alice"))
-    c.check(sorted(texts(cluster, "bob")) == sorted([f"from the tail {n}" for n in range(10)] + ["after the failover"]),
-            texts(cluster, "bob"))
-    c.check(texts(cluster, "alice") == ["born in the tail"], "from one who was created there")
+    c.wait_for("the messages have come", lambda: len(cluster.texts("bob")) >= 11 and cluster.texts("alice"))
+    c.check(sorted(cluster.texts("bob")) == sorted([f"from the tail {n}" for n in range(10)] + ["after the failover"]),
+            cluster.texts("bob"))
+    c.check(cluster.texts("alice") == ["born in the tail"], "from one who was created there")
     c.check(note(cluster, "alice") == "old", "nobody had changed it since")
     c.check(note(cluster, "anna") == "new", "somebody had")
 
@@ -174,8 +169,8 @@ def again(cluster, box, takeover, former):
     comes_back(cluster, former)
     goes_home(cluster)
     cluster.run("send", "--from", "alice", "--to", "bob", f"after takeover {takeover}")
-    c.wait_for("nothing is lost", lambda: texts(cluster, "bob")[-1] == f"after takeover {takeover}")
-    c.check(len(texts(cluster, "bob")) == len(set(texts(cluster, "bob"))), "and nothing twice")
+    c.wait_for("nothing is lost", lambda: cluster.texts("bob")[-1] == f"after takeover {takeover}")
+    c.check(len(cluster.texts("bob")) == len(set(cluster.texts("bob"))), "and nothing twice")
 
 
 def account(cluster):
@@ -185,10 +180,8 @@ def account(cluster):
 
 
 def main():
-    with c.Cluster(up=False) as cluster:
-        # What dies stays dead until it is told to come back.
-        cluster.run("up", "--detach", "--processes", "--no-restart", "--wan", "--shards", 4, timeout=180)
-        box = wan.of(cluster)
+    with c.Cluster("sh,hk,ca", shards=4, restart=False, wan=True) as cluster:
+        box = cluster.wan
         prepare(cluster)
         first_return(cluster, box)
         print("ok: first return", flush=True)

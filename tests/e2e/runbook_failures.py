@@ -7,7 +7,7 @@ import os
 import re
 import shutil
 
-import cluster as c
+import harness as c
 from machines import COORDINATOR
 from runbook_steps import await_whole, begin_anew, change_for_all, lives, rejoin, restored, take_over, talks
 

@@ -3,7 +3,7 @@
 import os
 import sys
 
-import cluster as c
+import harness as c
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "scenarios"))
 import next_life  # noqa: E402

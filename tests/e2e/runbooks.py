@@ -1,13 +1,14 @@
 """The runbooks of docs/operations.md, step by step and by hand, as over several machines: `make runbooks`, or with
 the names of some. Each begins with a new cluster."""
 
+import contextlib
 import os
 import re
 import shutil
 import sys
 import time
 
-import cluster as c
+import harness as c
 import runbook_failures
 from machines import COORDINATOR, Machines
 from runbook_steps import LEFT_BEHIND, REGIONS, await_whole, change_for_all, lives, rejoin, restored, take_over, talks
@@ -317,7 +318,9 @@ def main():
     by_name = {runbook.__name__: runbook for runbook in RUNBOOKS}
     for name in sys.argv[1:] or by_name:
         begun = time.monotonic()
-        with Machines("retention_bytes = 1048576\nflush_seconds = 1\n", has_store=by_name[name] != giving_a_store) as m:
+        # These are the runbooks for single daemons that were set up by hand, without certificates.
+        with (c.Cluster("sh,hk,ca", nodes=0, secure=False, up=False, retention_bytes=1 << 20, flush_seconds=1) as cluster,
+              contextlib.closing(Machines(cluster, has_store=by_name[name] != giving_a_store)) as m):
             m.start_all()
             for user, region in zip(("alice", "bob", "carol"), REGIONS):
                 m.run("user", "create", user, "--home", region)

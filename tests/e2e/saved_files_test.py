@@ -11,10 +11,9 @@ import subprocess
 import tty
 from pathlib import Path
 
-from harness import api
-import cluster as c
+import harness as c
 import irc_reference
-from directories_test import Daemon, config_of
+from harness import api
 
 USAGE = 2
 TOO_LARGE = 17
@@ -202,7 +201,7 @@ def suggestions(cluster):
 
 
 def json_bodies(cluster):
-    address = config_of(cluster)["region"][0]["api"]
+    address = cluster.config()["region"][0]["api"]
     for body, words in ((b'{"from": "1",\n "to" "2"}', "line 2, column 9"),
                         (b'{"from": "1",}', "line 1, column 14"),
                         (b'{"from": "1"', "end of input"),
@@ -218,7 +217,7 @@ def json_bodies(cluster):
 
 
 def secrets(cluster):
-    good, secret = config_text(cluster), config_of(cluster)["secret"]
+    good, secret = config_text(cluster), cluster.config()["secret"]
     upper = save(cluster, "upper.toml", good.replace(secret, secret.upper()))
     c.check(attempt(cluster.bin, "history", "--config", upper)[0] == 0, "hex digits have no case")
 
@@ -230,7 +229,7 @@ def secrets(cluster):
                     f'secret = ["{secret}"]', f'secert = "{secret}"', f"{line}\n{line}",
                     f'{line}\n{secret} = 1', f'{line}\napi_rate = "{secret}"'):
         said += config_errors(cluster, good.replace(line, mistake))
-    endpoint = config_of(cluster)["coordination"]["endpoints"][0]
+    endpoint = cluster.config()["coordination"]["endpoints"][0]
     said += config_errors(cluster, good.replace(endpoint, endpoint.replace("//", "//me:sesame@")))
     said.append(attempt(*cluster.command(["status", "--secret", secret]))[1])
     said.append(attempt(*cluster.command(["status", "--verbose"]))[1])
@@ -323,9 +322,9 @@ def control_characters(cluster):
     c.check(cluster.run("record", "get", user, "notes", TEXT) == TEXT.encode() + b"\n",
             "a pipe gets a record's value unchanged")
 
-    with Daemon(cluster, "--region", TEXT) as daemon:
-        daemon.process.wait(120)
-    for log in [daemon.output, *Path(cluster.data, "logs").iterdir()]:
+    with cluster.start_daemon("--region", TEXT) as daemon:
+        daemon.wait(120)
+    for log in [daemon.out, daemon.err, *Path(cluster.data, "logs").iterdir()]:
         c.check(not CONTROL.search(log.read_bytes()), f"{log.name!r}: {log.read_bytes()[-1000:]}")
 
 
@@ -334,12 +333,13 @@ def daemon_on_saved_configuration(cluster):
     config = Path(cluster.data, "cluster.toml")
     config.write_bytes(saved_forms(config.read_text())["utf16-le"])
     cluster.run("region", "add", "hk", timeout=300)
-    c.check([region["name"] for region in config_of(cluster)["region"]] == ["sh", "hk"],
+    c.check([region["name"] for region in cluster.config()["region"]] == ["sh", "hk"],
             "the edited configuration has both regions")
 
 
 def main():
-    with c.Cluster(processes=False, regions="sh", options=("--shards", 1)) as cluster:
+    # Only without TLS does a command show that it has read the secret correctly.
+    with c.Cluster("sh", secure=False, shards=1) as cluster:
         for check in (configurations, daemon_on_saved_configuration, lists_of_users, irc_logs,
                       refused_irc_logs, suggestions, json_bodies, limits, control_characters,
                       secrets):

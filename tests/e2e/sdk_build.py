@@ -1,11 +1,13 @@
 """Builds the TypeScript SDK for the tests that run it."""
 
 import contextlib
+import json
+import os
 import pathlib
 import shutil
 import subprocess
 
-import cluster as c
+import harness as c
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SDK = ROOT / "sdk" / "typescript"
@@ -26,3 +28,14 @@ def node(*args, **options):
             yield process
         finally:
             process.terminate()
+
+
+def trusting(cluster):
+    """Returns an environment in which Node.js trusts the cluster's CA."""
+    return os.environ | {"NODE_EXTRA_CA_CERTS": str(cluster.certs / "ca.crt")}
+
+
+def program(cluster, name, urls, token_seconds=3600):
+    """Runs a program of the SDK's tests/cluster, as `node` does."""
+    settings = {"urls": urls, "issuer": cluster.command(["token", "--ttl", token_seconds])}
+    return node(SDK / "build/tests/cluster" / name, json.dumps(settings), env=trusting(cluster))

@@ -5,7 +5,6 @@ The arguments name the stories to run.
 
 import contextlib
 import json
-import os
 import pathlib
 import re
 import shutil
@@ -14,17 +13,12 @@ import subprocess
 import sys
 import tempfile
 import time
-import urllib.request
 
-import api_cluster
-import cluster as c
-from harness import wan
-from harness.etcd import free_ports
-from node_cluster import NodeCluster
-from sdk_build import ROOT, SDK, build, node
-from secure_cluster import SecureCluster, run_stories
+import harness as c
+from edge_test import Edge
+from harness import run_stories
+from sdk_build import ROOT, SDK, build, node, program, trusting
 
-PROGRAMS = SDK / "build" / "tests" / "cluster"
 TOKEN_SECONDS = 8
 
 
@@ -32,16 +26,10 @@ def run(*command, **options):
     return subprocess.run(command, check=True, timeout=280, **options)
 
 
-def urls_of(cluster, scheme="http"):
-    config = pathlib.Path(cluster.data, "cluster.toml").read_text()
-    addresses = dict.fromkeys(re.findall(r'(?m)^api = "(.+)"$', config))
-    return [f"{scheme}://{address}" for address in addresses]
-
-
 @contextlib.contextmanager
-def talking(cluster, urls, homes_change=False, env=None, **settings):
+def talking(cluster, urls, homes_change=False, **options):
     """Yields a function that runs a step of talkers.ts. At the end, checks what each device saw."""
-    with node(PROGRAMS / "talkers.js", json.dumps({"urls": urls, **settings}), env=env) as talkers:
+    with program(cluster, "talkers.js", urls, **options) as talkers:
         def step(name):
             print(name, file=talkers.stdin, flush=True)
             report = talkers.stdout.readline()
@@ -62,14 +50,16 @@ def unit():
 
 
 def read_feed_in_two_runs(cluster):
-    command = [ROOT / "examples" / "feed-consumer" / "consumer.js", *urls_of(cluster),
-               "--cursor-file", pathlib.Path(cluster.root, "cursor")]
+    command = [ROOT / "examples" / "feed-consumer" / "consumer.js", *cluster.urls(),
+               "--cursor-file", pathlib.Path(cluster.root, "cursor"),
+               "--token-file", cluster.token_file("service", cluster.service)]
     cluster.run("send", "--from", "bob", "--to", "bob", "first run")
     cluster.run("verify")
-    first = run("node", *command, "--no-follow", stdout=subprocess.PIPE, text=True).stdout
+    env = trusting(cluster)
+    first = run("node", *command, "--no-follow", env=env, stdout=subprocess.PIPE, text=True).stdout
     for words in ('"first run"', "message.edited", "member.added", "record.put", "account.deleted"):
         c.check(words in first, f"{words} is in {first}")
-    with node(*command) as consumer:
+    with node(*command, env=env) as consumer:
         cluster.run("send", "--from", "bob", "--to", "bob", "second run")
         while '"second run"' not in (line := consumer.stdout.readline()):
             c.check(line not in first, f"the consumer resumes, but printed {line!r}")
@@ -78,15 +68,17 @@ def read_feed_in_two_runs(cluster):
 
 def tour():
     """Uses each feature once, and has the example consumer read the resulting feed."""
-    with api_cluster.running("sh,hk") as cluster:
-        run("node", PROGRAMS / "tour.js", json.dumps({"urls": urls_of(cluster)[:1]}))
+    with c.Cluster() as cluster:
+        with program(cluster, "tour.js", cluster.urls()[:1]) as tourist:
+            c.same(tourist.wait(280), 0, "the exit code of the tour")
         read_feed_in_two_runs(cluster)
 
 
 def package():
     """Compiles and runs the first example of docs/typescript.md in a fresh project."""
     example = re.search(r"(?s)```ts\n(.*?)```", (ROOT / "docs" / "typescript.md").read_text())[1]
-    with tempfile.TemporaryDirectory() as folder, api_cluster.running("sh,hk") as cluster:
+    # The example is written for a cluster without tokens.
+    with tempfile.TemporaryDirectory() as folder, c.Cluster(secure=False) as cluster:
         # Packing builds, so it works on a copy that no other test is using.
         source, project = pathlib.Path(folder, "source"), pathlib.Path(folder, "project")
         shutil.copytree(SDK, source, ignore=shutil.ignore_patterns("node_modules", "build", "dist"))
@@ -94,7 +86,7 @@ def package():
         run("npm", "pack", "--silent", cwd=source)
         project.mkdir()
         (project / "package.json").write_text('{"private": true, "type": "module"}')
-        (project / "main.ts").write_text(re.sub(r'http://[^"]+', urls_of(cluster)[0], example))
+        (project / "main.ts").write_text(re.sub(r'http://[^"]+', cluster.urls()[0], example))
         run("npm", "install", "--prefer-offline", "--no-audit", "--no-fund", "--no-update-notifier",
             *source.glob("*.tgz"), cwd=project)
         run(SDK / "node_modules" / ".bin" / "tsc", "--strict", "--module", "nodenext",
@@ -105,10 +97,9 @@ def package():
 
 def zones():
     """The node that serves alice is killed, then her next one's zone, and then a node freezes."""
-    with NodeCluster() as cluster:
-        cluster.up()
-        zone_of = {f"http://{one['api']}": one["zone"] for one in cluster.region("sh")["node"]}
-        with talking(cluster, urls_of(cluster)) as step:
+    with c.Cluster() as cluster:
+        zone_of = {f"https://{one['api']}": one["zone"] for one in cluster.region("sh")["node"]}
+        with talking(cluster, cluster.urls()) as step:
             def serving_zone():
                 cluster.await_whole()
                 return zone_of[c.wait_for("alice is online", lambda: step("flow")["urls"][0])]
@@ -127,8 +118,8 @@ def zones():
 
 
 def moves():
-    with api_cluster.running("sh,hk") as cluster:
-        with talking(cluster, urls_of(cluster)[:1], homes_change=True) as step:
+    with c.Cluster() as cluster:
+        with talking(cluster, cluster.urls()[:1], homes_change=True) as step:
             for user, home in [("alice", "hk"), ("bob", "sh"), ("alice", "sh"), ("bob", "hk")] * 2:
                 cluster.run("user", "migrate", user, "--to", home)
                 step("flow")
@@ -136,9 +127,9 @@ def moves():
 
 def failover():
     """sh dies with messages that alice's devices have and hk has not, and later returns."""
-    with c.Cluster(regions="sh,hk", options=("--no-restart", "--wan", "--shards", 2)) as cluster:
-        box = wan.of(cluster)
-        with talking(cluster, urls_of(cluster)[:1], homes_change=True) as step:
+    with c.Cluster(restart=False, wan=True) as cluster:
+        box = cluster.wan
+        with talking(cluster, cluster.urls()[:1], homes_change=True) as step:
             box("cut sh<>hk")
             step("accept")
             cluster.kill_region("sh")
@@ -151,23 +142,10 @@ def failover():
             c.check(step("flow")["late"] > 0, "the tail arrived after later messages")
 
 
-def start_edge(cluster):
-    api, http = (f"127.0.0.1:{port}" for port in free_ports(2))
-    process = cluster.start_daemon("--role", "edge", "--api", api, "--http", http)
-
-    def is_ready():
-        with contextlib.suppress(OSError), urllib.request.urlopen(f"http://{http}/readyz", None, 5):
-            return True
-
-    c.wait_for("the edge is ready", is_ready)
-    return f"http://{api}", process
-
-
 def edges():
     """Clients that know only two edges continue through the second, and then directly."""
-    with NodeCluster(nodes=0) as cluster:
-        cluster.up()
-        relays = [start_edge(cluster) for _ in range(2)]
+    with c.Cluster() as cluster:
+        relays = [(f"https://{edge.api}", edge.process) for edge in (Edge(cluster), Edge(cluster))]
         with talking(cluster, [url for url, _ in relays]) as step:
             for url, process in relays:
                 c.check(url in step("flow")["urls"], f"clients use the edge {url}")
@@ -177,10 +155,8 @@ def edges():
 
 def tokens():
     """Over TLS, tokens expire several times, and then alice's are revoked."""
-    with SecureCluster() as cluster:
-        env = {**os.environ, "NODE_EXTRA_CA_CERTS": str(cluster.certs / "ca.crt")}
-        issuer = cluster.command(["token", "--ttl", TOKEN_SECONDS])
-        with talking(cluster, urls_of(cluster, "https"), env=env, issuer=issuer) as step:
+    with c.Cluster() as cluster:
+        with talking(cluster, cluster.urls(), token_seconds=TOKEN_SECONDS) as step:
             end = time.monotonic() + 2 * TOKEN_SECONDS
             while time.monotonic() < end:
                 step("accept")

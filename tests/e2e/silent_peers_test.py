@@ -1,7 +1,8 @@
 """Peers that stay silent or speak another protocol stall nobody, and connections to them recover.
 
 Arguments select cases by name. The cases with a name server run in network and mount namespaces of
-their own, and are skipped where the test may not create any.
+their own, and are skipped where the test may not create any. They have no TLS, because the
+certificates do not have their names. Nor has the case whose garbage imitates a clear-text peer.
 """
 
 import contextlib
@@ -19,19 +20,18 @@ import tempfile
 import threading
 import time
 
-from harness import api
-import api_cluster
-import cluster as c
-from harness import zmtp
+import harness as c
+from harness import api, zmtp
+from harness.etcd import Etcd
 
 IN_NAMESPACES = "--in-namespaces"
 RESOLVER_SECONDS = 30  # The resolver waits this long for a silent name server.
 STALL_SECONDS = 10  # A call that takes this long has waited for a silent peer.
 
 
-def running(regions, edit):
+def running(regions, edit, **options):
     """Starts a cluster in which dead processes stay dead."""
-    return api_cluster.running(regions, edit, options=["--no-restart"])
+    return c.Cluster(regions, shards=1, edit=edit, restart=False, **options)
 
 
 @contextlib.contextmanager
@@ -47,7 +47,7 @@ class Users:
 
     def __init__(self, cluster):
         regions = cluster.regions.split(",")
-        self.apis = {region: api_cluster.of(cluster, "api", region) for region in regions}
+        self.cluster = cluster
         self.uins = {region: cluster.json("user", "create", f"in_{region}", "--home", region)["uin"]
                      for region in regions}
         self.sent = 0
@@ -58,11 +58,11 @@ class Users:
         message = {"from": self.uins[home], "to": self.uins[to],
                    "client_message_id": str(self.sent), "text": f"message {self.sent}"}
         c.wait_for(f"{home} acknowledges a message",
-                   lambda: api.Api(self.apis[home]).post("/v1/send", message)[0] == 200)
+                   lambda: self.cluster.api(home).post("/v1/send", message)[0] == 200)
         return message["text"]
 
     def inbox(self, home, via):
-        _, response = api.Api(self.apis[via]).post("/v1/sync", {"user": self.uins[home]})
+        _, response = self.cluster.api(via).post("/v1/sync", {"user": self.uins[home]})
         return [message["text"] for message in response.get("messages", [])]
 
     def check_regions_connected(self):
@@ -145,11 +145,11 @@ def silent_name_server():
         return text[:start] + text[start:].replace("127.0.0.1", "hk.cluster.test")
 
     server = NameServer("127.0.0.1")
-    with running("sh,hk", edit) as cluster:
+    with running("sh,hk", edit, secure=False) as cluster:
         users = Users(cluster)
         users.check_regions_connected()
         server.is_silent = True
-        cluster.kill("all", "hk")
+        cluster.kill_region("hk")
         c.wait_for("sh asks the name server", lambda: server.ignored)
         until = time.monotonic() + 5  # Every connection to hk tries again within this time.
         while time.monotonic() < until:
@@ -169,7 +169,8 @@ def ipv6_only_name():
         print("SKIPPED: this kernel has no IPv6")
         return
     NameServer("::1")
-    with running("sh,hk", lambda text: text.replace("127.0.0.1", "six.cluster.test")) as cluster:
+    with running("sh,hk", lambda text: text.replace("127.0.0.1", "six.cluster.test"),
+                 secure=False) as cluster:
         Users(cluster).check_regions_connected()
         cluster.run("status", "--check")
 
@@ -241,7 +242,7 @@ def with_relays_between_regions(relays):
     def edit(text):
         _, sh, hk = text.split("[[region]]")
         for region, other in (("sh", hk), ("hk", sh)):
-            for endpoint, port in re.findall(r'"(tcp://127\.0\.0\.1:(\d+))"', other):
+            for endpoint, port in set(re.findall(r'= "(tcp://127\.0\.0\.1:(\d+))"', other)):
                 relay = Relay(port)
                 relays[region].append(relay)
                 text += (f'\n[[path]]\nfrom = "{region}"\nto = "{endpoint}"\n'
@@ -261,7 +262,7 @@ def forgotten_between_regions():
 
 
 def forgotten_within_region():
-    """The replicas and the coordinator, which grants the lease, each advertise a relay."""
+    """The replicas and both coordinators each advertise a relay."""
     relays = []
 
     def behind_relay(match):
@@ -278,7 +279,7 @@ def forgotten_within_region():
     with running("sh", edit) as cluster:
         users = Users(cluster)
         texts = [users.send("sh", "sh")]
-        c.check(len(relays) == 4 and all(relay.connections for relay in relays), "relays are used")
+        c.check(len(relays) == 5 and all(relay.connections for relay in relays), "relays are used")
         before = [len(relay.connections) for relay in relays]
         for relay in relays:
             relay.forget()
@@ -295,7 +296,7 @@ def garbage_then_real_peer():
     garbage = {"sh": b"220 mail.example ESMTP ready\r\n" * 4,
                "hk": greeting + zmtp.frame(b"\x05HELLO", flags=4)}
     relays = {"sh": [], "hk": []}
-    with running("sh,hk", with_relays_between_regions(relays)) as cluster:
+    with running("sh,hk", with_relays_between_regions(relays), secure=False) as cluster:
         users = Users(cluster)
         users.check_regions_connected()
         used = [(relay, region) for region in relays for relay in relays[region]
@@ -313,29 +314,6 @@ def garbage_then_real_peer():
 
 # ---- etcd
 
-@contextlib.contextmanager
-def etcd_cluster():
-    """Runs three members, and yields {client URL: process}."""
-    with contextlib.ExitStack() as stack:
-        folder = stack.enter_context(tempfile.TemporaryDirectory(
-            prefix="homeport-etcd-", dir=os.environ.get("HOMEPORT_TMP")))
-        with contextlib.ExitStack() as reserved:
-            sockets = [reserved.enter_context(socket.create_server(("127.0.0.1", 0)))
-                       for _ in range(6)]
-            urls = [f"http://127.0.0.1:{one.getsockname()[1]}" for one in sockets]
-        initial = ",".join(f"m{n}={peer}" for n, peer in enumerate(urls[3:]))
-        members = {}
-        for n, (client, peer) in enumerate(zip(urls[:3], urls[3:])):
-            members[client] = stack.enter_context(subprocess.Popen(
-                ["etcd", "--name", f"m{n}", "--data-dir", f"{folder}/{n}",
-                 "--listen-client-urls", client, "--advertise-client-urls", client,
-                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-                 "--initial-cluster", initial],
-                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
-            stack.callback(members[client].kill)
-        yield members
-
-
 def is_follower(url):
     try:
         status = api.Api(url).post("/v3/maintenance/status", {})[1]
@@ -350,7 +328,8 @@ def hanging_etcd_member():
         c.fail_in_ci("no etcd here")
         print("SKIPPED: no etcd here: apt-get install etcd-server")
         return
-    with etcd_cluster() as members:
+    with tempfile.TemporaryDirectory() as folder, Etcd(folder) as etcd:
+        members = dict(zip(etcd.endpoints, etcd.members))
         hanging = c.wait_for("etcd has a leader", lambda: next(filter(is_follower, members), None))
         endpoints = [hanging, *(url for url in members if url != hanging)]
         table = f'[coordination]\nkind = "etcd"\nendpoints = {json.dumps(endpoints)}\n'
@@ -370,7 +349,7 @@ def hanging_etcd_member():
             c.check(delay < STALL_SECONDS, f"ten commands were delayed by {delay:.1f} s")
             up = [member["up"] for member in cluster.json("coordination", "status")["members"]]
             c.check(up == [False, True, True], up)
-            cluster.kill("all", "sh")
+            cluster.kill_region("sh")
             with without_stall("the failover", 2 * STALL_SECONDS):
                 cluster.run("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")
             cluster.run("send", "--from", "alice", "--to", "alice", "at hk", "--via", "hk")

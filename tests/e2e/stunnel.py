@@ -5,8 +5,8 @@ import os
 import shutil
 import subprocess
 
-import cluster as c
-from harness.etcd import free_ports
+import harness as c
+from harness import free_ports
 from tls_probes import is_listening
 
 

@@ -3,14 +3,11 @@
 import contextlib
 import dataclasses
 import http.client
-import os
-import pathlib
 import re
 import socket
 import ssl
-import tomllib
 
-import cluster as c
+import harness as c
 from harness import zmtp
 
 
@@ -29,13 +26,6 @@ class Port:
 def ports_of_process(name, http, **addresses):
     return [Port(name, kind, address.removeprefix("tcp://"), http)
             for kind, address in {**addresses, "monitoring": http}.items()]
-
-
-def replace_file(path, content):
-    """Replaces the file atomically."""
-    new = pathlib.Path(f"{path}.new")
-    new.write_bytes(content if isinstance(content, bytes) else content.encode())
-    os.replace(new, path)
 
 
 def connect(port, context=None):
@@ -83,24 +73,10 @@ def is_listening(address):
 
 
 class Probes:
-    """Looks at the cluster in the directory `data` as its certificates and cluster.toml say."""
+    """Looks at a cluster as its certificates and cluster.toml say."""
 
-    def __init__(self, data):
-        self.config_file = pathlib.Path(data) / "cluster.toml"
-        self.certs = pathlib.Path(data) / "certs"
-        self.ca = self.certs / "ca.crt"
-
-    def config(self):
-        return tomllib.loads(self.config_file.read_text())
-
-    def set_keys(self, **values):
-        """Sets top-level keys of cluster.toml to strings or lists of them. None removes a key."""
-        text = self.config_file.read_text()
-        for key, value in values.items():
-            text = re.sub(rf"(?m)^{key} = .*\n", "", text, count=1)
-            if value is not None:
-                text = f"{key} = {value!r}\n".replace("'", '"') + text
-        replace_file(self.config_file, text)
+    def __init__(self, cluster):
+        self.config, self.certs, self.ca = cluster.config, cluster.certs, cluster.certs / "ca.crt"
 
     def ports(self):
         """Returns every port in cluster.toml."""

@@ -18,14 +18,12 @@ import struct
 import subprocess
 import sys
 
-import cluster as c
+import harness as c
 import wire
-from harness import zmtp
+from harness import REFUSED, replace_file, zmtp
 from outside_ca import OutsideCa, openssl
-from secure_cluster import REFUSED, SecureCluster
 from stunnel import tunnels
-from tls_probes import (Probes, connect, has_ended, is_listening, is_served, ports_of_process,
-                        replace_file)
+from tls_probes import Probes, connect, has_ended, is_listening, is_served, ports_of_process
 
 # The connections that are not authenticated, by the kind of port.
 STRANGERS_MAX = {"gateway": 1024, "replica": 1024, "coordinator": 1024, "api": 4096,
@@ -37,32 +35,25 @@ FILES_INVALID = "homeport_tls_files_invalid"
 TLS_RECORD_HEAD = b"\x16\x03\x01"
 
 
-class TlsCluster(SecureCluster):
-    def __init__(self, regions="sh,hk", processes=True, **options):
-        super().__init__(regions, processes, shards=1, **options)
-        self.probes = Probes(self.data)
+def holder_of(cluster, name, role, *options):
+    """Issues a certificate, and returns its path without the suffix."""
+    return cluster.issue(name, role, *options).with_suffix("")
 
-    def holder(self, name, role, *options):
-        """Issues a certificate, and returns its path without the suffix."""
-        return self.issue(name, role, *options).with_suffix("")
 
-    def delivers(self, text):
-        """Checks that a message gets from the first region to the last."""
-        regions = self.regions.split(",")
-        sender, receiver = f"{text}-from", f"{text}-to"
-        self.create(sender, regions[0])
-        self.create(receiver, regions[-1])
-        self.run("verify")
-        self.run("send", "--from", sender, "--to", receiver, text)
-        c.wait_for("the message arrives",
-                   lambda: self.inbox(receiver)[0] == [(sender.encode(), text.encode())])
+def check_delivers(cluster, text):
+    """A message must get from the first region to the last."""
+    regions = cluster.regions.split(",")
+    sender, receiver = f"{text}-from", f"{text}-to"
+    cluster.create(sender, regions[0])
+    cluster.create(receiver, regions[-1])
+    cluster.settle()
+    cluster.run("send", "--from", sender, "--to", receiver, text)
+    c.becomes(lambda: cluster.inbox(receiver)[0], [(sender.encode(), text.encode())])
 
-    def log_of(self, process):
-        return pathlib.Path(self.data, "logs", process + ".log").read_text(errors="replace")
 
-    def await_audit(self, port, words):
-        c.wait_for(f"the audit log of {port.process} says {words!r}",
-                   lambda: words in self.probes.get(port.monitoring, "/audit", "admin")[1])
+def await_audit(cluster, port, words):
+    c.wait_for(f"the audit log of {port.process} says {words!r}",
+               lambda: words in Probes(cluster).get(port.monitoring, "/audit", "admin")[1])
 
 
 def dealer(port, context):
@@ -87,7 +78,7 @@ def failure_of(command):
 # ---- who is refused
 
 def check_ports(cluster, ports):
-    probes = cluster.probes
+    probes = Probes(cluster)
     identity = f"homeport://{probes.config()['cluster']}/_/admin/admin"
     outside = OutsideCa(pathlib.Path(cluster.root, "outside"))
     # The same CA signs for a cluster with another id.
@@ -119,32 +110,32 @@ def check_ports(cluster, ports):
 
 def ports(cluster):
     with cluster.gateway("sh") as gateway:
-        check_ports(cluster, cluster.probes.ports() + ports_of_process(
+        check_ports(cluster, Probes(cluster).ports() + ports_of_process(
             "sh-gateway", gateway.http, gateway=gateway.endpoint, api=gateway.api))
-    cluster.delivers("ports")
+    check_delivers(cluster, "ports")
 
 
-def node_ports():
-    with TlsCluster("sh", make=("--nodes", 3)) as cluster:
-        check_ports(cluster, cluster.probes.ports())
-        cluster.delivers("ports")
+def daemon_ports():
+    with c.Cluster("sh", nodes=0) as cluster:
+        check_ports(cluster, Probes(cluster).ports())
+        check_delivers(cluster, "ports")
 
 
 def wrong_clients(cluster):
     """A trusted certificate allows only what its role and its region may do."""
-    probes = cluster.probes
+    probes = Probes(cluster)
     replica = probes.port("sh-replica-1", "replica")
     status, trim = wire.replica_status(), wire.replica_trim(1, 0, 1)
-    writer = cluster.holder("writer", "writer", "--region", "sh")
-    with dealer(replica, probes.context("hk-node")) as sock:
+    writer = holder_of(cluster, "writer", "writer", "--region", "sh")
+    with dealer(replica, probes.context("hk-node-1")) as sock:
         c.check(exchange(sock, status), "another region's node may ask for the status")
-    for holder, request in (("hk-node", trim), ("admin", trim), (writer, trim),
+    for holder, request in (("hk-node-1", trim), ("admin", trim), (writer, trim),
                             ("sh-gateway", status), ("sh-replica-2", status)):
         with probes.counted(replica, "forbidden"), dealer(replica, probes.context(holder)) as sock:
             c.check(exchange(sock, request) is None, f"the replica disconnects {holder}")
-    cluster.await_audit(replica, "trim stream 1/0")
+    await_audit(cluster, replica, "trim stream 1/0")
 
-    gateway = probes.port("sh-node", "gateway")
+    gateway = probes.port("sh-node-1", "gateway")
     for holder, outcome in (("admin", "uin"), ("sh-gateway", "REFUSED"),
                             ("sh-replica-1", "REFUSED")):
         with probes.counted(gateway, "forbidden", count=1 if outcome == "REFUSED" else 0):
@@ -163,10 +154,10 @@ def wrong_clients(cluster):
 
 def wrong_servers(cluster):
     """A client refuses a server whose certificate does not fit the address, and says why."""
-    probes = cluster.probes
-    text = probes.config_file.read_text()
-    file = probes.config_file.with_name("mistaken.toml")
-    own = probes.port("sh-node", "gateway").address
+    probes = Probes(cluster)
+    text = cluster.config_file.read_text()
+    file = cluster.config_file.with_name("mistaken.toml")
+    own = probes.port("sh-node-1", "gateway").address
 
     def check_says(words, config):
         file.write_text(config)
@@ -181,7 +172,7 @@ def wrong_servers(cluster):
     def swapped(other):
         return other.address.join(part.replace(other.address, own) for part in text.split(own))
 
-    check_says('it belongs to region "hk"', swapped(probes.port("hk-node", "gateway")))
+    check_says('it belongs to region "hk"', swapped(probes.port("hk-node-1", "gateway")))
     check_says("a replica does not belong", swapped(probes.port("sh-replica-1", "replica")))
     outside = OutsideCa(pathlib.Path(cluster.root, "unrelated"))
     shutil.copy(outside.root, outside.directory / "ca.crt")
@@ -189,13 +180,13 @@ def wrong_servers(cluster):
 
 
 def deny_list(cluster):
-    probes = cluster.probes
-    ports = [probes.port(*one) for one in (("sh-node", "gateway"), ("hk-replica-2", "replica"),
+    probes = Probes(cluster)
+    ports = [probes.port(*one) for one in (("sh-node-1", "gateway"), ("hk-replica-2", "replica"),
                                            ("coordinator", "coordinator"))]
     kept = [dealer(port, probes.context("admin")) for port in ports]
     by_uri = f"homeport://{probes.config()['cluster']}/_/viewer/bea"
     for name, entry in (("ann", None), ("bea", by_uri)):
-        holder = cluster.holder(name, "viewer")
+        holder = holder_of(cluster, name, "viewer")
         context = probes.context(holder)
         with contextlib.ExitStack() as stack:
             socks = [stack.enter_context(dealer(port, context)) for port in ports]
@@ -203,7 +194,7 @@ def deny_list(cluster):
                 stack.enter_context(probes.counted(port, "certificate"))
             cluster.run("cert", "deny", entry or f"{holder}.crt")
             c.wait_for(f"the connections of {name} end", lambda: all(map(has_ended, socks)))
-        for port in (*ports, probes.port("sh-node", "monitoring")):
+        for port in (*ports, probes.port("sh-node-1", "monitoring")):
             probes.check_refused(port, context, "certificate")
     c.check(not any(map(has_ended, kept)), "other connections stay open")
     replace_file(probes.certs / "denied.txt", "")
@@ -215,19 +206,19 @@ def deny_list(cluster):
 def check_expiry(cluster):
     expiry = {one["file"]: datetime.datetime.fromisoformat(one["expires_at"]).timestamp()
               for one in cluster.json("cert", "list")["certificates"]}
-    for port in cluster.probes.ports():
+    for port in Probes(cluster).ports():
         if port.kind != "monitoring":
             continue
         for label, file in (("process", f"{port.process}.crt"), ("ca", "ca.crt")):
             series = f'homeport_tls_expiry_timestamp_seconds{{certificate="{label}"}}'
             c.wait_for(f"{series} of {port.process} is {expiry[file]}",
-                       lambda: cluster.probes.metric(port, series) == expiry[file])
+                       lambda: Probes(cluster).metric(port, series) == expiry[file])
 
 
 def reload(cluster):
-    probes = cluster.probes
+    probes = Probes(cluster)
     check_expiry(cluster)
-    gateway = probes.port("sh-node", "gateway")
+    gateway = probes.port("sh-node-1", "gateway")
     with dealer(gateway, probes.context("admin")) as sock:
         cluster.run("cert", "renew", "--days", 7)
         for port in probes.ports():
@@ -235,36 +226,36 @@ def reload(cluster):
         check_expiry(cluster)
         c.check(exchange(sock, wire.request(wire.HELLO)), "an open connection goes on")
 
-    for process, found in (("sh-node", ("region", "sh")), ("hk-replica-1", ("replica", "hk", 1)),
+    for process, found in (("sh-node-1", ("node", "sh", 1)), ("hk-replica-1", ("replica", "hk", 1)),
                            ("coordinator", ("coordinator", ""))):
         for suffix in ("crt", "key"):
             (probes.certs / f"{process}.{suffix}").unlink()
         cluster.run("cert", "create")
         running = cluster.find(*found)
         log = "-".join(str(part) for part in found if part)
-        signals = cluster.log_of(log).count("log_reopened")
+        signals = cluster.log(log).count("log_reopened")
         os.kill(running["pid"], signal.SIGHUP)
         c.wait_for("SIGHUP is handled",
-                   lambda: cluster.log_of(log).count("log_reopened") > signals)
+                   lambda: cluster.log(log).count("log_reopened") > signals)
         c.check(probes.presents_file(probes.port(process, "monitoring")),
                 f"{process} has reloaded by the time it has handled SIGHUP")
-    cluster.delivers("reload")
+    check_delivers(cluster, "reload")
 
 
 def bad_files(cluster):
-    probes = cluster.probes
-    port = probes.port("sh-node", "gateway")
+    probes = Probes(cluster)
+    port = probes.port("sh-node-1", "gateway")
     admin, shown = probes.context("admin"), probes.presented(port)
     # The test's own clients must go on trusting the CA while its file is damaged.
     probes.ca = shutil.copy(probes.ca, cluster.root)
     outside = OutsideCa(pathlib.Path(cluster.root, "untrusted"))
-    untrusted = outside.issue("node", f"homeport://{probes.config()['cluster']}/sh/node/sh-node")
+    untrusted = outside.issue("node", f"homeport://{probes.config()['cluster']}/sh/node/sh-node-1")
 
     def read(name):
         return (probes.certs / name).read_bytes()
 
     def pair(stem):
-        return {f"sh-node.{suffix}": read(f"{stem}.{suffix}") for suffix in ("crt", "key")}
+        return {f"sh-node-1.{suffix}": read(f"{stem}.{suffix}") for suffix in ("crt", "key")}
 
     @contextlib.contextmanager
     def damaged(what, files):
@@ -280,30 +271,30 @@ def bad_files(cluster):
 
     replace_file(probes.certs / "denied.txt", "")
     for what, files, words in (
-            ("half a certificate", {"sh-node.crt": read("sh-node.crt")[:300]}, "sh-node.crt"),
-            ("another key", {"sh-node.key": read("hk-node.key")}, "is not the key of"),
-            ("another region's certificate", pair("hk-node"), "another role or region"),
+            ("half a certificate", {"sh-node-1.crt": read("sh-node-1.crt")[:300]}, "sh-node-1.crt"),
+            ("another key", {"sh-node-1.key": read("hk-node-1.key")}, "is not the key of"),
+            ("another region's certificate", pair("hk-node-1"), "another role or region"),
             ("an unknown CA's certificate", pair(untrusted), "is not trusted by the CAs"),
             ("an empty CA file", {"ca.crt": b""}, "ca.crt"),
             ("a bad deny list", {"denied.txt": b"nonsense\n"}, "denied.txt:1")):
-        logged = len(cluster.log_of("region-sh"))
+        logged = len(cluster.log("node-sh-1"))
         with damaged(what, files):
             c.wait_for(f"the log says {words!r}",
-                       lambda: words in cluster.log_of("region-sh")[logged:])
+                       lambda: words in cluster.log("node-sh-1")[logged:])
 
-    holder = cluster.holder("cid", "viewer")
-    with damaged("an empty key", {"sh-node.key": b""}):
+    holder = holder_of(cluster, "cid", "viewer")
+    with damaged("an empty key", {"sh-node-1.key": b""}):
         with dealer(port, probes.context(holder)) as sock:
             cluster.run("cert", "deny", f"{holder}.crt")
             c.wait_for("a bad key does not hold up the deny list", lambda: has_ended(sock))
     probes.ca = probes.certs / "ca.crt"
-    cluster.delivers("damage")
+    check_delivers(cluster, "damage")
 
 
 def outside_ca():
     """All certificates have RSA keys, an intermediate CA and CRLF line ends."""
-    with TlsCluster("sh", processes=False, up=False) as cluster:
-        probes = cluster.probes
+    with c.Cluster("sh", shards=1, up=False) as cluster:
+        probes = Probes(cluster)
         ca = OutsideCa(pathlib.Path(cluster.root, "company"), keys="rsa")
 
         def install(source, name):
@@ -322,7 +313,7 @@ def outside_ca():
             install_pair(ca.issue(name, identity))
         install_pair(ca.issue("api"))  # The certificate for browsers needs no identity.
         cluster.up()
-        cluster.delivers("outside")
+        check_delivers(cluster, "outside")
         for port in probes.ports():
             c.check(probes.presents_file(port, "api" if port.kind == "api" else None), port)
         c.check("ask your own CA" in failure_of(cluster.command(("cert", "renew"))), "no CA key")
@@ -341,7 +332,7 @@ def outside_ca():
             cluster.run("cert", "deny", fingerprint.decode().strip())
             c.wait_for("the connection of a denied CA's holder ends", lambda: has_ended(sock))
         probes.check_refused(replica, context, "certificate")
-        cluster.delivers("denial")
+        check_delivers(cluster, "denial")
 
 
 # ---- limits
@@ -368,8 +359,8 @@ def allow_many_sockets():
 def connection_limit(cluster):
     """Silent connections take each other's places, and lock nobody out."""
     allow_many_sockets()
-    probes, excess = cluster.probes, 20
-    ports = [probes.port(*one) for one in (("sh-node", "gateway"), ("hk-node", "api"),
+    probes, excess = Probes(cluster), 20
+    ports = [probes.port(*one) for one in (("sh-node-1", "gateway"), ("hk-node-1", "api"),
                                            ("sh-replica-1", "replica"),
                                            ("coordinator", "coordinator"))]
     admin = probes.context("admin")
@@ -383,25 +374,25 @@ def connection_limit(cluster):
         for port, crowd in crowds.items():
             c.check(is_served(port, admin), f"{port} serves a client beside the crowd")
             c.wait_for(f"{port} closes the oldest", lambda: all(map(has_ended, crowd[:excess])))
-            cluster.await_audit(port, "too many connections are not authenticated")
+            await_audit(cluster, port, "too many connections are not authenticated")
         c.check(not any(map(has_ended, known)), "authenticated connections stay open")
 
 
 def byte_limits(cluster):
-    probes = cluster.probes
-    gateway, front = probes.port("sh-node", "gateway"), probes.port("sh-node", "api")
-    token = cluster.service_token()
+    probes = Probes(cluster)
+    gateway, front = probes.port("sh-node-1", "gateway"), probes.port("sh-node-1", "api")
+    token = cluster.service
 
     # A ClientHello that announces 128,000 bytes, in records of 16,000.
     hello = b"\x01" + (128_000).to_bytes(3, "big") + bytes(96_000 - 4)
     records = [TLS_RECORD_HEAD + struct.pack(">H", 16_000) + hello[at:at + 16_000]
                for at in range(0, len(hello), 16_000)]
     for port in (gateway, front, probes.port("sh-replica-1", "replica"),
-                 probes.port("sh-node", "monitoring")):
+                 probes.port("sh-node-1", "monitoring")):
         with probes.counted(port, "limit"), connect(port) as sock:
             send_unless_ended(sock, b"".join(records))
             c.wait_for(f"{port} ends a long handshake", lambda: has_ended(sock))
-        cluster.await_audit(port, "the handshake is too long")
+        await_audit(cluster, port, "the handshake is too long")
 
     padding = bytes(64 << 10)
     numbers = range(2, 4 + STRANGER_BYTES_MAX // len(padding))
@@ -416,7 +407,7 @@ def byte_limits(cluster):
         sock.sendall(post_head("/v1/send", BODY_BYTES_MAX))
         c.check(zmtp.read_exactly(sock, 12) == b"HTTP/1.1 401", "a large body is not awaited")
 
-    with contextlib.closing(cluster.websocket("sh")) as stream:
+    with contextlib.closing(cluster.websocket("sh", None)) as stream:
         # This is only the head of a text frame, which an authenticated client could send.
         stream.sock.sendall(b"\x81\xff" + struct.pack(">Q4x", BODY_BYTES_MAX // 4))
         opcode, data = stream.frame()
@@ -424,9 +415,9 @@ def byte_limits(cluster):
 
 
 def unfinished_requests(cluster):
-    probes = cluster.probes
-    front, context = probes.port("hk-node", "api"), probes.context()
-    token = cluster.service_token()
+    probes = Probes(cluster)
+    front, context = probes.port("hk-node-1", "api"), probes.context()
+    token = cluster.service
     body = b"{}".ljust(BODY_BYTES_MAX)
     request = post_head("/v1/uins", len(body), token) + body
 
@@ -451,9 +442,9 @@ def unfinished_requests(cluster):
 
 def time_limits(cluster):
     """A peer that stops before it is authenticated is disconnected, within 30 s on any port."""
-    probes = cluster.probes
-    gateway, front = probes.port("sh-node", "gateway"), probes.port("hk-node", "api")
-    token = cluster.service_token()
+    probes = Probes(cluster)
+    gateway, front = probes.port("sh-node-1", "gateway"), probes.port("hk-node-1", "api")
+    token = cluster.service
     with contextlib.ExitStack() as stack:
         by_certificate = stack.enter_context(dealer(gateway, probes.context("admin")))
         by_token = stack.enter_context(dealer(gateway, probes.context()))
@@ -468,7 +459,7 @@ def time_limits(cluster):
                 late[port, first_bytes].sendall(first_bytes)
         late[gateway, "no token"] = stack.enter_context(dealer(gateway, probes.context()))
         late[front, "no request"] = stack.enter_context(connect(front, probes.context()))
-        late[front, "no auth"] = stack.enter_context(cluster.websocket("hk").sock)
+        late[front, "no auth"] = stack.enter_context(cluster.websocket("hk", None).sock)
         for what, sock in late.items():
             c.wait_for(f"{what} is disconnected", lambda: has_ended(sock), 120)
         for sock in (by_certificate, by_token):
@@ -478,7 +469,7 @@ def time_limits(cluster):
 
 def monitoring_limits(cluster):
     """The monitoring port, too, limits its unauthenticated connections in time and in number."""
-    probes = cluster.probes
+    probes = Probes(cluster)
     port = probes.port("hk-replica-3", "monitoring")
     with probes.counted(port, "limit"), connect(port) as sock:
         sock.sendall(TLS_RECORD_HEAD)
@@ -512,26 +503,26 @@ def run_stock_client(endpoint, kind, token):
 
 def check_stock_client(cluster, endpoint):
     for kind in ("DEALER", "REQ"):
-        got = run_stock_client(endpoint, kind, cluster.service_token())
+        got = run_stock_client(endpoint, kind, cluster.service)
         c.check(got == ["hello", "UNAUTHENTICATED", "uin"], f"{kind} at {endpoint}: {got}")
 
 
 def stock_client_through_stunnel(cluster):
-    port = cluster.probes.port("sh-node", "gateway")
-    with cluster.probes.counted(port, "clear_text"):
-        got = run_stock_client(f"tcp://{port.address}", "DEALER", cluster.service_token())
+    port = Probes(cluster).port("sh-node-1", "gateway")
+    with Probes(cluster).counted(port, "clear_text"):
+        got = run_stock_client(f"tcp://{port.address}", "DEALER", cluster.service)
         c.check(got == ["closed"], got)
-    with tunnels(cluster.root, cluster.probes.ca, [port.address]) as (endpoint,):
+    with tunnels(cluster.root, Probes(cluster).ca, [port.address]) as (endpoint,):
         check_stock_client(cluster, endpoint)
 
 
 def stock_client_in_clear_text():
-    with TlsCluster("sh", processes=False, up=False) as cluster:
-        cluster.probes.set_keys(tls="allow")
+    with c.Cluster("sh", shards=1, up=False) as cluster:
+        cluster.set_keys(tls="allow")
         cluster.up()
         check_stock_client(cluster, cluster.region("sh")["gateway"])
-        admin = cluster.probes.context("admin")
-        for port in cluster.probes.ports():
+        admin = Probes(cluster).context("admin")
+        for port in Probes(cluster).ports():
             c.check(is_served(port) and is_served(port, admin), f"{port} serves both")
 
 
@@ -548,14 +539,12 @@ def running(command, **options):
 
 def check_queue(reach):
     """`reach(cluster, holder, addresses)` yields line_queue's endpoints and its environment."""
-    with TlsCluster("orders", up=False) as cluster, contextlib.ExitStack() as stack:
-        probes = cluster.probes
+    with c.Cluster("orders", nodes=0, shards=1, up=False) as cluster:
+        probes = Probes(cluster)
         replicas = [port for port in probes.ports() if port.kind == "replica"]
-        for number, port in enumerate(replicas, 1):
-            stack.enter_context(running(
-                [cluster.bin + "d", "--config", probes.config_file, "--region", "orders", "--role",
-                 "replica", "--replica", str(number), "--alone",
-                 "--log-file", os.path.join(cluster.root, f"{port.process}.log")]))
+        for number in (1, 2, 3):
+            cluster.start_daemon("--region", "orders", "--role", "replica", "--replica", number,
+                                 "--alone")
         c.wait_for("the replicas listen",
                    lambda: all(is_listening(port.monitoring) for port in replicas))
 
@@ -567,7 +556,7 @@ def check_queue(reach):
                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
                     yield process
 
-        writer, reader = (cluster.holder(role, role, "--region", "orders")
+        writer, reader = (holder_of(cluster, role, role, "--region", "orders")
                           for role in ("writer", "reader"))
         append = ("append", os.path.join(cluster.data, "orders", "GRANTS"))
         lines = [f"order {number} " + "x" * (number * 1000) for number in range(50)]
@@ -597,7 +586,7 @@ def check_queue(reach):
 def queue_through_stunnel():
     @contextlib.contextmanager
     def reach(cluster, holder, addresses):
-        with tunnels(cluster.root, cluster.probes.ca, addresses, holder) as endpoints:
+        with tunnels(cluster.root, Probes(cluster).ca, addresses, holder) as endpoints:
             yield endpoints, {}
 
     check_queue(reach)
@@ -606,7 +595,7 @@ def queue_through_stunnel():
 def queue_library():
     check_queue(lambda cluster, holder, addresses: contextlib.nullcontext((
         [f"tcp://{address}" for address in addresses],
-        {"HOMEPORT_CA": str(cluster.probes.ca), "HOMEPORT_CERT": f"{holder}.crt",
+        {"HOMEPORT_CA": str(Probes(cluster).ca), "HOMEPORT_CERT": f"{holder}.crt",
          "HOMEPORT_KEY": f"{holder}.key"})))
 
 
@@ -620,7 +609,7 @@ DEFAULT = (ports, wrong_clients, deny_list, reload, byte_limits, stock_client_th
 def main():
     stories = [globals()[name] for name in sys.argv[1:]] or DEFAULT
     shared = [story for story in stories if story in SHARED]
-    with TlsCluster() if shared else contextlib.nullcontext() as cluster:
+    with c.Cluster(shards=1) if shared else contextlib.nullcontext() as cluster:
         for story in shared:
             story(cluster)
             print(f"ok: {story.__name__}", flush=True)

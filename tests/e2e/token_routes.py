@@ -1,6 +1,6 @@
 """Who may call each route of docs/openapi.yaml. A route without an entry here fails the walk."""
 
-import cluster as c
+import harness as c
 from token_world import PRIVATE_TEXT
 
 # Who may call a route. OWNER is the user whom its arguments name.

@@ -4,14 +4,12 @@ import contextlib
 import itertools
 import json
 import pathlib
-import re
 import time
-import urllib.parse
 
+import harness as c
 from harness import api
-import cluster as c
+from harness.client import ROUTES, http_request
 
-OPENAPI = pathlib.Path(__file__).parents[2] / "docs" / "openapi.yaml"
 NOT_AUTHENTICATED = 4401  # The close code of a WebSocket.
 # A connection must end long before its long poll or the frontend's watch would have run out.
 ENDS_WITHIN_SECONDS = 20
@@ -37,7 +35,7 @@ class World:
 
     def __init__(self, cluster):
         self.cluster = cluster
-        self.routes = read_routes()
+        self.routes = ROUTES
         self.tokens = set()
         self.numbers = map(str, itertools.count(1))
         self.service = self.token(None, "--service")
@@ -45,7 +43,7 @@ class World:
         self.mallory = User(self, "mallory", "sh")
         self.room, _ = self.group(self.mallory, closed=False)
         self.send("sh", self.mallory, self.alice, PRIVATE_TEXT)
-        self.silent = cluster.websocket("sh")  # It has 10 s, which the other stories use.
+        self.silent = cluster.websocket("sh", None)  # It has 10 s, which the other stories use.
         self.settle()
 
     def settle(self):
@@ -71,14 +69,10 @@ class World:
     def begin(self, where, token, name, args):
         """Sends a request on a new connection. Returns a function that waits for the response."""
         self.tokens.add(token)
-        method, path = self.routes[name]
-        rest = dict(args)
-        path = re.sub(r"\{(\w+)\}", lambda key: str(rest.pop(key[1])), path)
-        if method in ("GET", "DELETE") and rest:
-            path += "?" + urllib.parse.urlencode(rest)
+        method, path, body = http_request(name, args)
         client = self.cluster.api(where, token)
-        body = json.dumps(rest) if method in ("POST", "PUT") else None
-        client.connection.request(method, path, body, client.always)
+        client.connection.request(method, path, None if body is None else json.dumps(body),
+                                  client.always)
 
         def finish():
             with contextlib.closing(client.connection):
@@ -137,10 +131,7 @@ class World:
         return stream
 
     def held(self):
-        return sum(value for region in self.cluster.regions.split(",")
-                   for daemon in self.cluster.daemons(region)
-                   for series, value in self.cluster.metrics(daemon["http"]).items()
-                   if series.startswith(HELD_POLLS))
+        return sum(self.cluster.metric(node["http"], HELD_POLLS) for node in self.cluster.daemons())
 
     def polls(self, where, token, args):
         """Begins a long poll of each kind. `args` are those of `caught_up`."""
@@ -150,19 +141,6 @@ class World:
         kinds = {"news": args, "sync": args, "records": table, "sequenced": unsent}
         return [self.begin(where, token, name, {**one, "wait_ms": 300000})
                 for name, one in kinds.items()]
-
-
-def read_routes():
-    """Returns {operationId: (method, path)} for docs/openapi.yaml."""
-    routes = {}
-    for line in OPENAPI.read_text().split("\ncomponents:")[0].splitlines():
-        if found := re.fullmatch(r"  (/\S+):", line):
-            path = found[1]
-        elif found := re.fullmatch(r"    (get|put|post|delete|patch):", line):
-            method = found[1].upper()
-        elif found := re.fullmatch(r"      operationId: (\w+)", line):
-            routes[found[1]] = method, path
-    return routes
 
 
 def check_ends(stream, what, status=401):

@@ -10,10 +10,10 @@ import pathlib
 import sys
 import time
 
-from harness import api
-import cluster as c
+import harness as c
 import issuer
-from secure_cluster import REFUSED, UNAUTHENTICATED, SecureCluster, run_stories
+from gateway_test import through
+from harness import REFUSED, UNAUTHENTICATED, api, run_stories
 from token_routes import walk
 from token_world import (ENDS_WITHIN_SECONDS, PRIVATE_TEXT, World, check_ends, check_nothing_leaked,
                          check_polls_end)
@@ -95,7 +95,7 @@ def bad_tokens(w):
 
     w.expect(403, "sh", w.token("nobody"), "sync", w.alice.inbox, "a user that does not exist")
     for path in (f"/v1/accounts/{w.alice.uin}?access_token=", "/v1/accounts/"):
-        status, _ = cluster.api("sh").get(path + w.alice.token)
+        status, _ = cluster.api("sh", None).get(path + w.alice.token)
         c.check(status == 401, f"a token in the URL counts for nothing: {status}")
 
 
@@ -175,7 +175,7 @@ def streams(w):
             stream = w.stream("sh", None)
             stream.send(first)
             check_ends(stream, f"{first} comes first")
-    stream = w.cluster.websocket("sh", path=f"/v1/stream?access_token={user.token}")
+    stream = w.cluster.websocket("sh", None, path=f"/v1/stream?access_token={user.token}")
     stream.send({"id": 1, "sync": user.inbox})
     check_ends(stream, "a token in the URL")
 
@@ -288,9 +288,7 @@ def stateless_gateway(w):
         walk(w, gateway.api, gateway.http)
         check_revocation(w, gateway.api)
 
-        config = w.cluster.config_file.with_name("through-gateway.toml")
-        config.write_text(w.cluster.config_file.read_text().replace(
-            w.cluster.region("sh")["gateway"], gateway.endpoint))
+        config = through(w.cluster, gateway)
         command = ("sync", "alice", "--via", "sh", "--config", config, "--token-file")
         alice, mallory = (w.cluster.token_file(one.name, one.token) for one in (w.alice, w.mallory))
         c.check(PRIVATE_TEXT.encode() in w.cluster.run(*command, alice), "the proxy serves alice")
@@ -357,7 +355,7 @@ def move_and_failover(w):
     check_ends(stream, "opened before the move, and revoked at the new home")
 
     w.settle()
-    cluster.kill("all", "sh")
+    cluster.kill_region("sh")
     cluster.run("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")
     for users in revoked.values():
         check_at_hk(*users)
@@ -375,7 +373,7 @@ SHARED = (defaults, routes, bad_tokens, groups, service_scope, streams, expiry, 
 
 def nodes():
     """A node passes the token on to the primary of the user's shard."""
-    with SecureCluster("sh", shards=3, make=("--nodes", 3)) as cluster:
+    with c.Cluster("sh", shards=3) as cluster:
         w = World(cluster)
         addresses = [node["api"] for node in cluster.daemons("sh")]
         for address in addresses:
@@ -394,7 +392,7 @@ def nodes():
 
 def own_keys():
     """RS256 from a PEM file that is replaced, HS256 by choice, and no operators' tokens."""
-    with SecureCluster("sh", shards=1, up=False) as cluster:
+    with c.Cluster("sh", shards=1, up=False) as cluster:
         first, second = (issuer.Key(pathlib.Path(cluster.root, name), "RS256")
                          for name in ("first.key", "second.key"))
         secret = b"a secret of at least thirty-two bytes"
@@ -437,7 +435,7 @@ def main():
     run = functools.partial(run_stories, names)
 
     if any(story.__name__ in names for story in SHARED):
-        with SecureCluster(options=["--no-restart"]) as cluster:
+        with c.Cluster(restart=False) as cluster:
             world = World(cluster)
             run(SHARED, world)
             check_nothing_leaked(world)

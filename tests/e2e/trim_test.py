@@ -5,9 +5,8 @@ gets is what the logs say, all regions are equal, and the logs of replicas and r
 import glob
 import os
 import random
-import re
 
-import cluster as c
+import harness as c
 import import_test
 import irc_reference
 
@@ -17,17 +16,6 @@ BULK_SECONDS = 1
 BULK_ROUNDS = 3
 # The one written to, what it had not released when it was begun, and one more.
 SEGMENTS_MAX = 3
-
-
-def configure(cluster):
-    """Small segments and frequent flushes: everything is trimmed soon."""
-    path = os.path.join(cluster.data, "cluster.toml")
-    with open(path) as file:
-        text = file.read()
-    text = re.sub(r"(?m)^segment_bytes = .*\n", "", text)
-    text = re.sub(r"(?m)^(shards = .*)$", rf"\1\nsegment_bytes = {SEGMENT_BYTES}\nflush_seconds = 1", text)
-    with open(path, "w") as file:
-        file.write(text)
 
 
 def segments(cluster):
@@ -55,11 +43,9 @@ def send_bulk(cluster, chance):
     old = cluster.kill("replica", region, replica)
     cluster.restarted("replica", region, replica, old)
     bulk.wait(timeout=300)
-    with open(os.path.join(cluster.root, "bench.err"), "rb") as err:
-        c.check(bulk.returncode == 0, f"bench failed: {err.read()[-2000:]!r}")
+    c.check(bulk.returncode == 0, f"bench failed: {bulk.said()[-2000:]}")
     daemon = chance.choice(regions)
-    old = cluster.kill("region", daemon)
-    cluster.restarted("region", daemon, None, old)
+    cluster.crash(daemon)
     c.wait_for(f"{daemon} ready again", lambda: import_test.region_ready(cluster, daemon), 90)
 
 
@@ -69,10 +55,8 @@ def main():
     print(f"seed {seed}", flush=True)
     files = import_test.files_for("own")
     expected = irc_reference.read_logs(files)
-    with c.Cluster(up=False) as cluster:
-        cluster.run("init", "--regions", cluster.regions, "--shards", "2")
-        configure(cluster)
-        cluster.up()
+    # Only single daemons have relay logs.
+    with c.Cluster("sh,hk,ca", nodes=0, on_disk=True, segment_bytes=SEGMENT_BYTES, flush_seconds=1) as cluster:
         counts = import_test.import_logs(cluster, files, False, seed)
         for _ in range(BULK_ROUNDS):
             send_bulk(cluster, chance)

@@ -1,19 +1,17 @@
 """`verify` compares a cluster that is at rest even if its time to wait is already used up, as it is
 when the digests of a large cluster take long."""
 
-import cluster as c
+import harness as c
 
 
-def passes_without_waiting(cluster):
+def verify_without_waiting(cluster):
+    cluster.client().user("ann")
+    cluster.settle()
     # A region's periodic report may fall between two looks, so one try can fail.
-    try:
-        cluster.run("verify", "--wait", 0)
-    except c.CommandFailed:
-        return False
-    return True
+    c.becomes(lambda: cluster.attempt("verify", "--wait", 0).returncode, 0, "the exit code", 30)
 
 
-with c.Cluster(processes=False, regions="sh,hk") as running:
-    running.run("user", "create", "alice", "--home", "sh")
-    c.wait_for("the regions are equal", running.equal, 60)
-    c.wait_for("verify --wait 0 passes", lambda: passes_without_waiting(running), 30)
+SHARED = (verify_without_waiting,)
+
+if __name__ == "__main__":
+    c.main(SHARED)

@@ -9,10 +9,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-import cluster as c
 import directories_test as directories
+import harness as c
 from harness import disks
-from traffic import http_of, metric
 
 IN_NAMESPACE = "--in-namespace"
 BTRFS_MIB = 256
@@ -40,7 +39,7 @@ class Mounts(directories.Links):
 
 
 def on_mount_points():
-    with directories.one_region(processes=True, up=False) as cluster:
+    with directories.on_volumes() as cluster:
         directories.recovery_paths(cluster, Mounts(cluster))
         cluster.down()
         run("umount", "--recursive", cluster.data)
@@ -60,7 +59,7 @@ class FullReplica:
         self.volume.mkdir()
         must_be_possible("mount", "-o", "loop", image, self.volume)
         run("btrfs", "subvolume", "create", self.volume / "replica")
-        cluster.run("init", "--regions", "sh", "--shards", 1)
+        cluster.run("init", *cluster.shape)
         directory = Path(cluster.data, "sh", "replica-3")
         shutil.move(directory / "IDENTITY", self.volume / "replica")
         directory.rmdir()
@@ -105,9 +104,10 @@ class FullReplica:
         def write_to_full_disk():
             self.fill()
             self.send(20)
-            address = http_of(self.cluster, "sh")[3]
+            address = self.cluster.region("sh")["replica"][2]["http"]
             c.wait_for("the replica reports its full disk", lambda: has_not_ended() and (
-                not has_snapshot or self.send(1) or metric(address, "homeport_replica_full") == 1))
+                not has_snapshot or self.send(1)
+                or self.cluster.metric(address, "homeport_replica_full") == 1))
 
         write_to_full_disk()
         starts = self.log().count("event=replica_started")
@@ -122,7 +122,7 @@ class FullReplica:
 
 
 def on_full_btrfs():
-    with directories.one_region(processes=True, up=False) as cluster:
+    with directories.on_volumes() as cluster:
         replica = FullReplica(cluster)
         cluster.up()
         for user in ("alice", "bob"):

@@ -1,7 +1,6 @@
 """A cluster whose regions see one another through a WAN box: all of it goes through, and nothing beside it."""
 
-import cluster as c
-from harness import wan as w
+import harness as c
 
 
 def texts(cluster, user):
@@ -9,7 +8,7 @@ def texts(cluster, user):
 
 
 def story(cluster):
-    wan = w.of(cluster)
+    wan = cluster.wan
     lines = wan("status")["lines"]
     c.check({(line["from"], line["to"]): line["delay_ms"] for line in lines}
             == {("sh", "hk"): 15, ("hk", "sh"): 15, ("sh", "ca"): 100, ("ca", "sh"): 100, ("hk", "ca"): 90,
@@ -48,8 +47,7 @@ def story(cluster):
 
 
 def main():
-    with c.Cluster(up=False) as cluster:
-        cluster.run("up", "--detach", "--wan", timeout=180)
+    with c.Cluster("sh,hk,ca", wan=True) as cluster:
         story(cluster)
 
 

@@ -10,10 +10,10 @@ import pathlib
 import re
 import sys
 
-import cluster as c
+import harness as c
 from browser import Browser, require_chromium
+from harness import run_stories
 from sdk_build import ROOT, build, node
-from secure_cluster import run_stories
 
 LAPTOP, PHONE = (1100, 720), (375, 720)
 MARKUP = '<b>bold</b> <img src="data:," onerror="document.title=1"> &amp; ' + "w" * 100
@@ -68,11 +68,11 @@ class Page(Browser):
 
 
 @contextlib.contextmanager
-def chatting(nodes):
+def chatting():
     """Yields the cluster, alice's laptop with her conversation with bob, and bob's phone."""
-    with (c.Cluster(up=False) as cluster,
-          node(ROOT / "examples/web-chat/local.js", "--data", cluster.data,
-               "--nodes", nodes) as chat,
+    # The example creates its own cluster, which has nodes but no TLS.
+    with (c.Cluster(secure=False, create=False) as cluster,
+          node(ROOT / "examples/web-chat/local.js", "--data", cluster.data) as chat,
           Page(["browser"]) as alice, Page(["browser"]) as bob):
         origin = next(found[0] for line in chat.stdout if (found := re.search(r"http://.*/", line)))
         for page, name, home, size in ((alice, "alice", "sh", LAPTOP), (bob, "bob", "hk", PHONE)):
@@ -102,7 +102,7 @@ def check_typing(bob, alice):
 
 
 def features():
-    with chatting(nodes=0) as (cluster, alice, bob):
+    with chatting() as (cluster, alice, bob):
         alice.say(MARKUP)
         bob.shows(".conversation:first-child .preview", [MARKUP])
         bob.check_layout("list-phone")
@@ -150,7 +150,7 @@ def check_second_tab(page, texts):
 
 
 def faults():
-    with chatting(nodes=3) as (cluster, alice, bob):
+    with chatting() as (cluster, alice, bob):
         said = []
 
         def both_see(text):

@@ -9,7 +9,7 @@ import os
 import threading
 import time
 
-import cluster as c
+import harness as c
 
 Request = collections.namedtuple("Request", "at headers body")
 

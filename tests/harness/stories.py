@@ -37,7 +37,8 @@ def main(shared=(), alone=(), **options):
     known = [story.__name__ for story in (*shared, *alone)]
     names = sys.argv[1:] or known[:len(shared)] or known
     c.check(set(names) <= set(known), f"the stories are {known}")
-    api.Api.answers = [] if shared else None
+    if shared:
+        api.Api.answers = []
     if any(story.__name__ in names for story in shared):
         with Cluster(**{"api_rate": 0, **options}) as cluster:
             before = cluster.processes()

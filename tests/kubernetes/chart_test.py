@@ -21,11 +21,11 @@ import ssl
 import subprocess
 import sys
 import tempfile
-import threading
 import tomllib
 import unittest
 from pathlib import Path
 
+import harness
 import kube_cluster as k
 from kube_cluster import attempt, get, run, wait_until
 
@@ -156,50 +156,6 @@ class Test2Scheduling(unittest.TestCase):
         self.assertEqual(uids(), before)
 
 
-def call_api(path, body, token, ca):
-    """Returns the response through the client Service, or None if the call has failed."""
-    connection = http.client.HTTPSConnection(CLIENT_SERVICE, API_PORT, timeout=5,
-                                             context=ssl.create_default_context(cafile=ca))
-    with contextlib.closing(connection), contextlib.suppress(OSError, http.client.HTTPException):
-        connection.request("POST", path, json.dumps(body), {
-            "Content-Type": "application/json", "Authorization": f"Bearer {token}"})
-        response = connection.getresponse()
-        return json.load(response) if response.status == 200 else None
-    return None
-
-
-class Traffic(threading.Thread):
-    """Sends numbered messages, and repeats each one until it is acknowledged."""
-
-    def __init__(self, call, sender, recipient):
-        super().__init__(daemon=True)
-        self.call = call
-        self.sender = sender
-        self.recipient = recipient
-        self.acknowledged = 0
-        self.is_over = threading.Event()
-
-    def run(self):
-        while not self.is_over.wait(0.05):
-            number = str(self.acknowledged + 1)
-            if self.call("/v1/send", {"from": self.sender, "to": self.recipient,
-                                      "client_message_id": number, "text": number}):
-                self.acknowledged += 1
-
-    def flows(self):
-        goal = self.acknowledged + 20
-        wait_until(lambda: self.acknowledged >= goal, "more messages are acknowledged", 90)
-
-    def inbox(self):
-        numbers = []
-        page = {"snapshot": "", "more": True}
-        while page.get("more"):
-            request = {"user": self.recipient, "snapshot": page["snapshot"]}
-            page = wait_until(lambda: self.call("/v1/sync", request), "the inbox can be read", 60)
-            numbers += [int(message["text"]) for message in page.get("messages", [])]
-        return numbers
-
-
 class Test3Pods(unittest.TestCase):
     """The pods run on one kubelet, with TLS, cluster DNS and Services."""
 
@@ -276,22 +232,20 @@ class Test3Pods(unittest.TestCase):
     @contextlib.contextmanager
     def traffic(self):
         """Afterwards the inbox must hold every acknowledged message once, and in order."""
-        call = functools.partial(call_api, token=self.homeport("token", "--service").strip(),
-                                 ca=self.plan / "certs/ca.crt")
-        traffic = Traffic(call, str(self.create_user()), str(self.create_user()))
-        traffic.start()
-        try:
-            traffic.flows()
-            yield traffic
-            self.await_healthy()
-            traffic.flows()
-        finally:
-            traffic.is_over.set()
-            traffic.join()
-        wait_until(lambda: traffic.acknowledged in traffic.inbox(), "the last message arrives", 60)
-        inbox = traffic.inbox()
-        self.assertEqual(inbox, list(range(1, len(inbox) + 1)))
-        print(f"{traffic.acknowledged} messages ", end="", file=sys.stderr, flush=True)
+        def send(*message):
+            client = planned.api(f"{CLIENT_SERVICE}:{API_PORT}", timeout=5)
+            with (contextlib.closing(client.connection),
+                  contextlib.suppress(OSError, http.client.HTTPException)):
+                return client.post("/v1/send", traffic.message(*message))[0] == 200
+
+        with harness.Cluster(create=False, programs=PROGRAMS) as planned:
+            planned.data, number = self.plan, next(harness.NUMBERS)
+            traffic = harness.Traffic(planned, {f"sender{number}": "sh"},
+                                      {f"receiver{number}": "sh"}, send=send)
+            with traffic:
+                yield traffic
+                self.await_healthy()
+                traffic.flows("at the end", 20)
 
     def test_1_the_region_serves_through_its_service(self):
         self.install("sh", "chat")
@@ -367,13 +321,13 @@ class Test3Pods(unittest.TestCase):
             self.kubectl("delete", "pvc", "data-sh-a-0", "--wait=false")
             self.kubectl("delete", "pod", "sh-a-0")
             wait_until(is_refused, "the pod refuses its empty volume")
-            traffic.flows()
+            traffic.flows("without zone a", 20)
             set_replace_zone("a")
             self.await_healthy()
             set_replace_zone("")
             # From here on, every quorum needs the rebuilt zone.
             self.kubectl("delete", "pod", "sh-b-0")
-            traffic.flows()
+            traffic.flows("without zone a", 20)
 
     def test_7_a_second_release_joins_as_a_region(self):
         with self.traffic():

@@ -9,7 +9,7 @@ import subprocess
 import tomllib
 
 import backend_process
-import cluster as c
+import harness as c
 import next_life
 import nodes
 import overlay

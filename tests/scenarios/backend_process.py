@@ -14,7 +14,7 @@ import tomllib
 from collections.abc import Callable
 
 import access
-import cluster as c
+import harness as c
 from harness import disks
 import next_life
 import nodes

@@ -3,7 +3,7 @@ it was written last."""
 
 import collections
 
-import cluster as c
+import harness as c
 import load as l
 
 STALL_SECONDS = 2

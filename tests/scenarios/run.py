@@ -23,13 +23,12 @@ import threading
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "e2e"))
 os.environ.setdefault("HOMEPORT_BIN", os.path.join(HERE, "..", "..", "build", "bin"))
 
 import backend_docker  # noqa: E402
 import backend_process  # noqa: E402
 import check  # noqa: E402
-import cluster as c  # noqa: E402
+import harness as c  # noqa: E402
 import load as l  # noqa: E402
 import report  # noqa: E402
 import sampler as s  # noqa: E402

@@ -3,7 +3,6 @@
 import glob
 import os
 import socket
-import sys
 import tempfile
 import threading
 import tomllib
@@ -13,7 +12,6 @@ import unittest.mock
 from unittest import mock
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "e2e"))
 
 import access  # noqa: E402
 import backend_docker  # noqa: E402

@@ -1,42 +1,54 @@
 """A cluster that `homeport cluster plan` has spread over hosts. Each is a loopback address with
 a directory of its own, and gets nothing but its bundle."""
 
+import contextlib
 import pathlib
 import random
 import shutil
 import subprocess
 import threading
-import tomllib
 
-import cluster as c
+from . import checks as c
+from .cluster import Cluster
 
 
-class PlannedCluster(c.Cluster):
-    """`data` is the operator's plan. A host's supervisor starts as soon as the host is set up."""
+@contextlib.contextmanager
+def planned(regions="sh,hk", settings="", secure=True, up=True):
+    """Yields a cluster, whose `data` is the operator's plan, and its hosts."""
+    settings += "" if secure else "\nsecure = false"
+    with (Cluster(regions, secure=secure, create=False) as cluster,
+          contextlib.closing(Hosts(cluster, settings)) as hosts):
+        if up:
+            cluster.run("cluster", "plan", hosts.topology)
+            cluster.run("cluster", "apply", "--hook", hosts.hook, timeout=300)
+        yield cluster, hosts
 
-    def __init__(self, regions="sh,hk", settings="", up=True):
-        super().__init__(regions=regions, up=up)
+
+class Hosts:
+    """A host's supervisor starts as soon as the host is set up."""
+
+    def __init__(self, cluster, settings):
+        self.bin, self.root, self.data = cluster.bin, cluster.root, cluster.data
         self.network = f"127.{random.randrange(2, 255)}"
         self.topology = pathlib.Path(self.root, "topology.toml")
-        self.hosts = pathlib.Path(self.root, "hosts")
-        self.hosts.mkdir()
+        self.folder = pathlib.Path(self.root, "hosts")
+        self.folder.mkdir()
         self.names = []
         self.topology.write_text(f'shards = 2\ndata = "data"\n{settings}\n'
                                  "[settings]\nsegment_bytes = 16777216\n")
-        for region in regions.split(","):
+        for region in cluster.regions.split(","):
             self.describe(region)
-        self.hook = f'"{self.bin}" host setup - --dir "{self.hosts}/$HOMEPORT_HOST" --no-start'
+        self.hook = f'"{self.bin}" host setup - --dir "{self.folder}/$HOMEPORT_HOST" --no-start'
         self.supervisors = {}
         self.lock = threading.Lock()
         self.is_over = threading.Event()
         self.starter = threading.Thread(target=self.start_new_hosts, daemon=True)
         self.starter.start()
 
-    def __exit__(self, *failure):
+    def close(self):
         self.is_over.set()
         self.starter.join()
         self.power_off(*self.supervisors)
-        super().__exit__(*failure)
 
     def describe(self, region):
         self.names.append(region)
@@ -47,28 +59,17 @@ class PlannedCluster(c.Cluster):
     def host(self, region, zone):
         return f"{self.network}.{self.names.index(region) + 1}.{'abc'.index(zone) + 1}"
 
-    def hosts_of(self, region):
+    def of(self, region):
         return [self.host(region, zone) for zone in "abc"]
-
-    def up(self):
-        self.plan = self.json("cluster", "plan", self.topology)
-        self.run("cluster", "apply", "--hook", self.hook, timeout=300)
-
-    def region(self, name):
-        config = tomllib.loads(pathlib.Path(self.data, "cluster.toml").read_text())
-        return next(region for region in config["region"] if region["name"] == name)
-
-    def create(self, name, home):
-        return self.json("user", "create", name, "--home", home)["uin"]
 
     def set_up(self, host, *options):
         return subprocess.run(
             [self.bin, "host", "setup", f"{self.data}/hosts/{host}.bundle", "--no-start",
-             "--dir", self.hosts / host, *options], capture_output=True, text=True, timeout=120)
+             "--dir", self.folder / host, *options], capture_output=True, text=True, timeout=120)
 
     def start_new_hosts(self):
         while not self.is_over.wait(0.1):
-            for config in self.hosts.glob("*/cluster.toml"):
+            for config in self.folder.glob("*/cluster.toml"):
                 with self.lock:
                     if config.parent.name not in self.supervisors and config.exists():
                         self.start_supervisor(config.parent.name)
@@ -76,7 +77,7 @@ class PlannedCluster(c.Cluster):
     def start_supervisor(self, host):
         with open(f"{self.root}/{host}.log", "ab") as log:
             self.supervisors[host] = subprocess.Popen(
-                [self.bin, "host", "run", "--config", self.hosts / host / "cluster.toml"],
+                [self.bin, "host", "run", "--config", self.folder / host / "cluster.toml"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def power_off(self, *hosts):
@@ -92,19 +93,9 @@ class PlannedCluster(c.Cluster):
     def wipe(self, host):
         self.power_off(host)
         with self.lock:
-            c.wait_for("its files are gone", lambda: shutil.rmtree(self.hosts / host, True)
-                       or not (self.hosts / host).exists())
+            c.wait_for("its files are gone", lambda: shutil.rmtree(self.folder / host, True)
+                       or not (self.folder / host).exists())
             del self.supervisors[host]
 
     def log(self, host):
         return pathlib.Path(self.root, f"{host}.log").read_text(errors="replace")
-
-    def await_healthy(self):
-        def is_healthy():
-            done = subprocess.run(self.command(("status", "--check")), capture_output=True)
-            self.last_status = done.stdout + done.stderr
-            return done.returncode == 0
-        try:
-            c.wait_for("the cluster needs no operator", is_healthy, 120)
-        except AssertionError as error:
-            raise AssertionError(self.last_status.decode()) from error
