@@ -12,7 +12,8 @@ homeport_script_test(compat.interfaces interfaces_test.py SECONDS 60 TIMEOUT 600
 homeport_script_test(compat.plan.7e245da plan_test.py SECONDS 15 BUSY ARGS 7e245da)
 if(NOT HOMEPORT_SANITIZE)  # A sanitizer must be loaded first, and so must libfaketime.
   homeport_script_test(compat.stored_data.9b9a805 stored_data_test.py SECONDS 15 BUSY ARGS 9b9a805)
-  homeport_script_test(compat.stored_data.7e245da stored_data_test.py SECONDS 40 BUSY ARGS 7e245da)
+  homeport_script_test(compat.stored_data.7e245da stored_data_test.py SECONDS 40 TIMEOUT 600 BUSY
+    ARGS 7e245da)
   homeport_script_test(compat.backup.7e245da backup_test.py SECONDS 25 BUSY ARGS 7e245da)
   homeport_script_test(compat.conversion conversion_test.py SECONDS 30 BUSY)
   homeport_script_test(compat.queue_program queue_program_test.py SECONDS 20 BUSY

@@ -1,110 +1,83 @@
 """Rolling upgrades under traffic. `from_release` needs the programs of an earlier release in
 HOMEPORT_OLD_BIN, which `make upgrade-test` builds."""
 
+import contextlib
+import json
 import os
 import pathlib
 import subprocess
-import sys
 import threading
-import tomllib
 
-import cluster as c
-from chat_cluster import Client, becomes, same, texts
-from node_cluster import Traffic
-from secure_cluster import run_stories
+import harness as c
+from harness import REFUSED, UNAVAILABLE, Traffic, becomes, same, texts
+from harness.services import Services
 
-UNAVAILABLE, REFUSED = 19, 23
+CHAT_FORMAT = 6  # It adds edits, deletion and the feed.
 
 
 def version_of(directory):
     return subprocess.check_output([f"{directory}/homeport", "--version"], text=True).split()[1]
 
 
-class ManagedCluster(c.Cluster):
-    """The test is the service manager. Its hook restarts a process with the version asked for."""
+class Restarter:
+    """Serves the hook of `upgrade apply`: it restarts a process with the version asked for."""
 
-    def __init__(self, first_bin, *make):
-        super().__init__(regions="sh,hk", up=False)
+    def __init__(self, cluster, first_bin):
+        self.cluster, self.services = cluster, Services(cluster)
         self.bins = {version_of(one): one for one in (os.environ["HOMEPORT_BIN"], first_bin)}
-        subprocess.run([f"{first_bin}/homeport", "init", "--data", self.data, "--regions",
-                        self.regions, "--shards", "2", *make], check=True, capture_output=True)
-        self.config_file = pathlib.Path(self.data, "cluster.toml")
-        self.requests = pathlib.Path(self.root, "requests")
+        self.requests = pathlib.Path(cluster.root, "requests")
         self.requests.mkdir()
         request = f'"{self.requests}/$HOMEPORT_PROCESS@$HOMEPORT_VERSION"'
         self.hook = f"touch {request}; while [ -e {request} ]; do sleep 0.05; done"
-        self.arguments = {"coordinator": ("--role", "coordinator")}
-        for name in self.regions.split(","):
-            self.describe(name)
-        self.running, self.restarted, self.broken = {}, [], set()
-        for name in self.arguments:
-            self.launch(name, first_bin)
+        self.restarted, self.broken = [], set()
         self.is_over = threading.Event()
-        self.manager = threading.Thread(target=self.serve_hooks, daemon=True)
-        self.manager.start()
 
-    def __exit__(self, *failure):
-        self.is_over.set()
-        self.manager.join()
-        for process in self.running.values():
-            process.kill()
-            process.wait()
-        super().__exit__(*failure)
-
-    def describe(self, name):
-        roles = {f"replica-{n}": ("replica", "--replica", str(n)) for n in (1, 2, 3)}
-        if "node" in self.region(name):
-            roles |= {f"node-{n}": ("node", "--node", str(n)) for n in (1, 2, 3)}
-            roles["coordinator"] = ("coordinator",)
-        else:
-            roles["node"] = ("region",)
-        for role, arguments in roles.items():
-            self.arguments[f"{name}-{role}"] = ("--region", name, "--role", *arguments)
-
-    def region(self, name):
-        config = tomllib.loads(self.config_file.read_text())
-        return next(region for region in config["region"] if region["name"] == name)
-
-    def create(self, name, home):
-        return self.json("user", "create", name, "--home", home)["uin"]
-
-    def launch(self, name, directory):
-        with open(f"{self.root}/{name}.log", "ab") as log:
-            self.running[name] = subprocess.Popen(
-                [f"{directory}/homeportd", "--config", self.config_file, *self.arguments[name]],
-                stdout=log, stderr=log)
-
-    def stop(self, name):
-        self.running[name].terminate()
-        self.running[name].wait()
-
-    def serve_hooks(self):
+    def serve(self):
         while not self.is_over.wait(0.05):
             for request in self.requests.iterdir():
                 name, version = request.name.split("@")
-                self.stop(name)
+                self.services.stop(name)
                 if name not in self.broken:
-                    self.launch(name, self.bins[version])
+                    self.services.launch(name, self.bins[version])
                 self.restarted.append(name)
                 request.unlink()
 
-    def await_healthy(self):
-        c.wait_for("the cluster is healthy", lambda: subprocess.run(
-            self.command(("status", "--check")), capture_output=True).returncode == 0, 120)
-
-    def versions(self):
-        return {one["process"]: one["version"] for one in self.json("status")["versions"]}
-
     def upgrade(self, *options):
-        return self.json("upgrade", "apply", "--hook", self.hook, *options, timeout=600)
+        return self.cluster.json("upgrade", "apply", "--hook", self.hook, *options, timeout=600)
+
+
+@contextlib.contextmanager
+def managed(first_bin, **shape):
+    """Yields a healthy cluster of the programs in `first_bin`, and its Restarter."""
+    with c.Cluster(programs=first_bin, up=False, **shape) as cluster:
+        cluster.bin = os.path.join(os.environ["HOMEPORT_BIN"], "homeport")
+        restarter = Restarter(cluster, first_bin)
+        restarter.services.start_all(first_bin)
+        thread = threading.Thread(target=restarter.serve)
+        thread.start()
+        try:
+            cluster.await_healthy()
+            yield cluster, restarter
+        finally:
+            restarter.is_over.set()
+            thread.join()
+
+
+def versions(cluster):
+    return {one["process"]: one["version"] for one in cluster.json("status")["versions"]}
+
+
+def format_of_programs(cluster):
+    """Returns the format of the programs in sh. Version 0.1.0 reports none, and has up to 4."""
+    status, page = cluster.fetch(cluster.daemons()[0]["http"], "/version")
+    return json.loads(page)["format"] if status == 200 else 4
 
 
 def stops_and_resumes():
     """A changed setting is rolled out zone by zone, and a node that stays down stops it."""
-    with ManagedCluster(os.environ["HOMEPORT_BIN"], "--nodes", "3") as cluster:
-        cluster.await_healthy()
+    with managed(os.environ["HOMEPORT_BIN"]) as (cluster, restarter):
         c.check(cluster.json("upgrade", "plan")["steps"] == [], "there is nothing to do")
-        cluster.config_file.write_text("flush_seconds = 9\n" + cluster.config_file.read_text())
+        cluster.set_keys(flush_seconds=9)
         with Traffic(cluster) as traffic:
             steps = [step["step"] for step in cluster.json("upgrade", "plan")["steps"]]
             c.check(steps == ["sh/a", "sh/b", "sh/c", "sh-coordinator",
@@ -116,44 +89,45 @@ def stops_and_resumes():
             # A problem stops every run, and not only the one that caused it.
             cluster.run("zone", "block", "hk/c")
             cluster.refused(REFUSED, "(zone_blocked)",
-                            "upgrade", "apply", "--hook", cluster.hook, "--wait", 2)
+                            "upgrade", "apply", "--hook", restarter.hook, "--wait", 2)
             cluster.run("zone", "unblock", "hk/c")
 
             # With a replica of one zone and a node of another down, no zone can be spared.
             for name in ("sh-replica-3", "sh-node-2"):
-                cluster.stop(name)
+                restarter.services.stop(name)
             cluster.refused(REFUSED, "not safe",
-                            "upgrade", "apply", "--hook", cluster.hook, "--wait", 2)
-            cluster.stop("sh-replica-2")  # A zone that seems to be all down is checked too.
+                            "upgrade", "apply", "--hook", restarter.hook, "--wait", 2)
+            restarter.services.stop("sh-replica-2")  # A zone that is all down is checked too.
             cluster.refused(REFUSED, "not safe",
-                            "upgrade", "apply", "--hook", cluster.hook, "--wait", 2)
-            c.check(cluster.restarted == [], cluster.restarted)
-            cluster.launch("sh-replica-3", os.environ["HOMEPORT_BIN"])
+                            "upgrade", "apply", "--hook", restarter.hook, "--wait", 2)
+            c.check(restarter.restarted == [], restarter.restarted)
+            restarter.services.launch("sh-replica-3", os.environ["HOMEPORT_BIN"])
 
             # The zone whose node is down goes first, and the upgrade goes no further.
-            cluster.broken.add("sh-node-2")
+            restarter.broken.add("sh-node-2")
             cluster.refused(REFUSED, "sh-node-2 is down",
-                            "upgrade", "apply", "--hook", cluster.hook, "--wait", 10)
-            c.check(cluster.restarted == ["sh-replica-2", "sh-node-2"], cluster.restarted)
+                            "upgrade", "apply", "--hook", restarter.hook, "--wait", 10)
+            c.check(restarter.restarted == ["sh-replica-2", "sh-node-2"], restarter.restarted)
             traffic.flows("while the upgrade is stopped")
-            cluster.broken.clear()
-            resumed = cluster.upgrade()["restarted"]
+            restarter.broken.clear()
+            resumed = restarter.upgrade()["restarted"]
             c.check(resumed[0] == "sh-node-2" and "sh-replica-2" not in resumed, resumed)
             traffic.flows("after the upgrade")
         c.check(cluster.json("status")["configs_agree"], "every process has the new setting")
 
 
 class OldChat:
-    """A conversation and a group that a release from before format 6 has stored."""
+    """A conversation and a group that an earlier release has stored."""
 
-    def __init__(self, cluster):
-        self.client = client = Client(cluster.region("sh")["api"])
+    def __init__(self, cluster, has_chat_format):
+        self.has_chat_format = has_chat_format
+        self.client = client = cluster.client()
         self.ann, self.ben = client.user("ann"), client.user("ben", "hk")
         self.room = client("create", kind="group", name="room")["account"]["uin"]
         cluster.run("verify")
         client("join", group=self.room, user=self.ben)
         self.sent = ["old"]
-        key = client.send(self.ann, "old", to=self.ben)
+        self.key = key = client.send(self.ann, "old", to=self.ben)
         self.new_calls = {
             "edit": {"from_": self.ann, "message": key, "text": "edited"},
             "send": {"from_": self.ben, "to": self.ann, "text": "typed",
@@ -163,9 +137,11 @@ class OldChat:
             "feed": {}}
 
     def change_after_rollback(self):
-        """The old release does not maintain the indexes that the new one has built."""
+        """An old release may not maintain the indexes that the new one has built."""
         self.sent.insert(0, "after the rollback")
         self.client.send(self.ann, self.sent[0], to=self.ben)
+        if self.has_chat_format:
+            self.edit()
         self.client("leave", group=self.room, user=self.ben)
         self.room = self.client("create", kind="group", name="other")["account"]["uin"]
         self.client("join", group=self.room, user=self.ben)
@@ -177,8 +153,16 @@ class OldChat:
         same([one["uin"] for one in client.pages("groups", user=ben)], [self.room])
         c.wait_for("typing is shown", lambda: client("typing", from_=ann, to=ben)
                    and client("signals", user=ben, with_=ann)["typing"])
-        for route, args in self.new_calls.items():
-            client.refused(403, "upgrade finalize", route, **args)
+        if self.has_chat_format:
+            self.edit()
+        else:
+            for route, args in self.new_calls.items():
+                client.refused(403, "upgrade finalize", route, **args)
+
+    def edit(self):
+        self.sent[-1] += ", changed"
+        self.client("edit", from_=self.ann, message=self.key, text=self.sent[-1])
+        becomes(lambda: texts(self.client.history(self.ben, self.ann)), self.sent)
 
     def check_after_finalize(self):
         client = self.client
@@ -199,18 +183,22 @@ def from_release():
     old, new = version_of(old_bin), version_of(os.environ["HOMEPORT_BIN"])
     if old == new:
         return print(f"both programs have version {new}, so there is nothing to roll back")
-    with ManagedCluster(old_bin) as cluster:
-        cluster.await_healthy()
-        chat = OldChat(cluster)
+    # Version 0.1.0 has neither nodes nor TLS.
+    shape = {"nodes": 0, "secure": False} if old.startswith("0.1.") else {}
+    with managed(old_bin, **shape) as (cluster, restarter):
+        old_format = format_of_programs(cluster)
+        chat = OldChat(cluster, old_format >= CHAT_FORMAT)
         with Traffic(cluster) as traffic:
-            c.check(set(cluster.versions().values()) == {old}, cluster.versions())
-            cluster.upgrade("--region", "sh")
+            c.check(set(versions(cluster).values()) == {old}, versions(cluster))
+            restarter.upgrade("--region", "sh")
             traffic.flows("with mixed versions")
-            mixed = cluster.versions()
+            mixed = versions(cluster)
             c.check(all(version == (new if name.startswith("sh-") else old)
                         for name, version in mixed.items()), mixed)
-            cluster.refused(REFUSED, f"runs version {old}", "upgrade", "finalize")
-            cluster.upgrade()
+            new_format = format_of_programs(cluster)
+            if new_format > old_format:
+                cluster.refused(REFUSED, f"runs version {old}", "upgrade", "finalize")
+            restarter.upgrade()
             traffic.flows("after the upgrade")
             cluster.run("backup", "create", "--to", f"{cluster.root}/backups")
             if old.startswith("0.1."):  # Later releases create clusters that allow this.
@@ -218,24 +206,29 @@ def from_release():
                                 "region", "remove", "hk", "--confirm=hk")
             chat.check_before_finalize()
 
-            cluster.upgrade("--to", old)
+            restarter.upgrade("--to", old)
             traffic.flows("after the rollback")
-            c.check(set(cluster.versions().values()) == {old}, cluster.versions())
+            c.check(set(versions(cluster).values()) == {old}, versions(cluster))
             subprocess.run([f"{old_bin}/homeport", "history", "--data", cluster.data],
                            check=True, capture_output=True)
             chat.change_after_rollback()
 
-            cluster.upgrade()
+            restarter.upgrade()
             chat.check_before_finalize()
             finalized = cluster.json("upgrade", "finalize")
-            same((finalized["changed"], finalized["format"]), (True, 6))
+            same((finalized["changed"], finalized["format"]), (new_format > old_format, new_format))
             chat.check_after_finalize()
-            cluster.refused(REFUSED, "cannot be rolled back",
-                            "upgrade", "apply", "--to", old, "--hook", cluster.hook)
+            if new_format > old_format:
+                cluster.refused(REFUSED, "cannot be rolled back",
+                                "upgrade", "apply", "--to", old, "--hook", restarter.hook)
+            else:
+                restarter.upgrade("--to", old, "--region", "hk")
+                traffic.flows("after a rollback within one format")
+                restarter.upgrade()
             traffic.flows("after finalizing")
         cluster.run("region", "remove", "hk", "--confirm=hk")
         cluster.run("send", "--from", "sender0", "--to", "receiver", "0")
 
 
 if __name__ == "__main__":
-    run_stories(sys.argv[1:], (stops_and_resumes, from_release))
+    c.main(alone=(stops_and_resumes, from_release))
