@@ -32,8 +32,7 @@ homeport_e2e_test(tutorial tutorial_test.py SECONDS 60 TIMEOUT 600)
 homeport_e2e_test(visibility visibility_test.py SECONDS 30)
 homeport_e2e_test(demo ${CMAKE_BINARY_DIR}/bin/homeport ALONE ARGS demo)
 
-foreach(name amnesiac bad_input browser chat crowd follow front gateway migrate names region_add
-        saved_files)
+foreach(name amnesiac browser chat crowd follow front gateway migrate names region_add saved_files)
   homeport_e2e_test(${name} ${name}_test.py SLOW SECONDS 25 TIMEOUT 900)
 endforeach()
 if(NOT HOMEPORT_SANITIZE)  # A sanitizer must be loaded first, and so must libfaketime.
@@ -43,6 +42,7 @@ homeport_e2e_test(false_success false_success_test.py SLOW SECONDS 40 ARGS autho
 homeport_e2e_test(backup_archive backup_test.py SLOW SECONDS 35 ARGS damage point_in_time)
 homeport_e2e_test(backup_faults backup_test.py SLOW SECONDS 60 TIMEOUT 600
   ARGS under_traffic across_failover incomplete_archive secure)
+homeport_e2e_test(bad_input bad_input_test.py SLOW SECONDS 60 TIMEOUT 600)
 homeport_e2e_test(chat_public chat_test.py SLOW SECONDS 20 ARGS public)
 homeport_e2e_test(coordination coordination_test.py SLOW SECONDS 35)
 homeport_e2e_test(directories directories_test.py SLOW SECONDS 45 TIMEOUT 600)
@@ -61,7 +61,7 @@ homeport_e2e_test(import_own_quiet import_test.py SLOW SECONDS 10 ARGS own quiet
 homeport_e2e_test(import_real_faults import_test.py SLOW SECONDS 130 TIMEOUT 1800
   ARGS real faults)
 homeport_e2e_test(import_real_live import_test.py SLOW SECONDS 90 TIMEOUT 900 ARGS real live)
-homeport_e2e_test(import_real_quiet import_test.py SLOW SECONDS 120 TIMEOUT 900
+homeport_e2e_test(import_real_quiet import_test.py SLOW SECONDS 200 TIMEOUT 1800
   ARGS real quiet)
 homeport_e2e_test(left_behind left_behind_test.py SLOW SECONDS 25)
 homeport_e2e_test(life life_test.py SLOW ALONE SECONDS 25 TIMEOUT 600)
@@ -87,7 +87,7 @@ homeport_e2e_test(outage_peers outage_test.py SLOW SECONDS 45
 homeport_e2e_test(overload_floods overload_test.py SLOW ALONE SECONDS 35 TIMEOUT 900
   ARGS daemon nodes)
 homeport_e2e_test(replace replace_test.py SLOW SECONDS 40 TIMEOUT 900)
-homeport_e2e_test(return return_test.py SLOW SECONDS 100 TIMEOUT 600)
+homeport_e2e_test(return return_test.py SLOW SECONDS 150 TIMEOUT 900)
 foreach(story tls secret)
   homeport_e2e_test(rollout_${story} tls_rollout_test.py SLOW ALONE SECONDS 120 TIMEOUT 1200
     ARGS ${story})

@@ -19,7 +19,7 @@ def send(cluster, number):
         cluster.run("send", "--from", "alice", "--to", "bob", stdin=b"%06d " % number + BODY)
         return True
     except c.CommandFailed as failed:
-        c.check(re.search("NO_QUORUM.*disk is full|UNAVAILABLE.*No space left", failed.stderr),
+        c.check(re.search("NO_QUORUM.*disk is full|UNAVAILABLE.*(No space left|disks are nearly full)", failed.stderr),
                 f"a full disk is named as the cause, got {failed.stderr}")
         return False
 

@@ -22,9 +22,9 @@ ORIGIN = "https://app.example"
 RESPONSE_ERROR, RESPONSE_HELLO = 0, 1  # Members of the union in Response of client.capnp.
 
 
-def running(regions, edit=None, **keys):
+def running(regions, edit=None, **options):
     """Certificates name the addresses that the cases replace, and stock ZeroMQ has no TLS."""
-    return c.Cluster(regions, secure=False, shards=1, edit=edit, **keys)
+    return c.Cluster(regions, secure=False, shards=1, edit=edit, **options)
 
 
 def split(address):
@@ -112,10 +112,11 @@ def listen_addresses():
 
 
 def wildcard_addresses():
+    """Only a single daemon may have a wildcard as its address."""
     def edit(text):
         return re.sub(r'(?m)^((?:gateway|api) = "(?:tcp://)?)127\.0\.0\.1', r"\g<1>0.0.0.0", text)
 
-    with running("sh,hk", edit) as cluster:
+    with running("sh,hk", edit, nodes=0) as cluster:
         bob = cluster.json("user", "create", "bob", "--home", "hk")["uin"]
         sh = cluster.address("sh").replace("0.0.0.0", "127.0.0.1")
         c.wait_for("the regions hold the same", cluster.equal)

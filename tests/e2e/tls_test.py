@@ -157,7 +157,6 @@ def wrong_servers(cluster):
     probes = Probes(cluster)
     text = cluster.config_file.read_text()
     file = cluster.config_file.with_name("mistaken.toml")
-    own = probes.port("sh-node-1", "gateway").address
 
     def check_says(words, config):
         file.write_text(config)
@@ -169,11 +168,16 @@ def wrong_servers(cluster):
                 capture_output=True, text=True, timeout=120).stderr
         c.wait_for(f"the client says {words!r}", says)
 
-    def swapped(other):
-        return other.address.join(part.replace(other.address, own) for part in text.split(own))
+    def swapped(stem, kind):
+        config = text
+        for number in (1, 2, 3):
+            own = probes.port(f"sh-node-{number}", "gateway").address
+            other = probes.port(f"{stem}-{number}", kind).address
+            config = other.join(part.replace(other, own) for part in config.split(own))
+        return config
 
-    check_says('it belongs to region "hk"', swapped(probes.port("hk-node-1", "gateway")))
-    check_says("a replica does not belong", swapped(probes.port("sh-replica-1", "replica")))
+    check_says('it belongs to region "hk"', swapped("hk-node", "gateway"))
+    check_says("a replica does not belong", swapped("sh-replica", "replica"))
     outside = OutsideCa(pathlib.Path(cluster.root, "unrelated"))
     shutil.copy(outside.root, outside.directory / "ca.crt")
     check_says("certificate is not trusted", f'certs = "{outside.directory}"\n' + text)

@@ -53,6 +53,7 @@ class Traffic:
 
     def start(self, names=None):
         self.is_stopping.clear()
+        self.is_abandoned.clear()
         self.threads = {name: threading.Thread(target=self.talk, args=(name,), daemon=True)
                         for name in names or self.names}
         for thread in self.threads.values():
