@@ -114,9 +114,11 @@ homeport_script_test(scenarios.runner ../scenarios/runner_test.py)
 if(NOT HOMEPORT_SANITIZE)  # Their seconds are real ones.
   foreach(scenario replica_killed last_copy asymmetric_cut flapping_link narrow_wan writer_stopped
           disk_replaced daemon_killed users_move clock_set_back region_fails_over region_cut_off
-          zombie node_killed zone_silent zone_lost_in_isolation node_maintenance node_disk_lost
-          nodes_conversion)
+          zombie nodes_conversion)
     homeport_scenario_test(${scenario} ${scenario})
+  endforeach()
+  foreach(scenario node_killed zone_silent zone_lost_in_isolation node_maintenance node_disk_lost)
+    homeport_scenario_test(${scenario} ${scenario} --secure)
   endforeach()
   homeport_scenario_test(last_copy_without_copies last_copy --off copies)
 endif()

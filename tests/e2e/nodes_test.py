@@ -203,7 +203,7 @@ def foreign_directories():
 
 
 def separate_hosts():
-    """The operator's machine, and that of a new node, have only a configuration and certificates."""
+    """The machines of the operator and of a new node have only cluster.toml and certificates."""
     with c.Cluster("sh") as cluster:
         cluster.run("user", "create", "alice", "--home", "sh")
         ports = free_ports(2)

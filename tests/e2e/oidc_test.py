@@ -105,9 +105,9 @@ class Story:
         self.uins = {}
 
     def statuses(self, tokens, user="alice"):
-        """Returns the set of statuses of a sync with each token at each region."""
-        return {self.cluster.api(region, token).post("/v1/sync", {"user": self.uins[user]})[0]
-                for region in REGIONS for token in tokens}
+        """Returns the set of statuses of a sync with each token at each node."""
+        return {self.cluster.api(url, token).post("/v1/sync", {"user": self.uins[user]})[0]
+                for url in self.cluster.urls() for token in tokens}
 
     def expect(self, status, tokens, what, user="alice"):
         found = self.statuses(tokens, user)

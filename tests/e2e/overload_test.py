@@ -178,7 +178,7 @@ def sdk():
     """The outboxes of the TypeScript SDK deliver once and in order while their users are shed."""
     sdk_build.build()
     with c.Cluster("sh", shards=1, on_disk=True) as cluster:
-        with sdk_build.program(cluster, "shed.js", cluster.urls()[:1]) as users:
+        with sdk_build.program(cluster, "shed.js", cluster.urls()[:1], ["--service"]) as users:
             c.check(users.stdout.readline() == "ready\n", "the users connect")
             for seconds in (5, 10, 20):
                 flood(cluster, seconds, lambda: None)

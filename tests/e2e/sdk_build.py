@@ -35,7 +35,7 @@ def trusting(cluster):
     return os.environ | {"NODE_EXTRA_CA_CERTS": str(cluster.certs / "ca.crt")}
 
 
-def program(cluster, name, urls, token_seconds=3600):
+def program(cluster, name, urls, token_options=()):
     """Runs a program of the SDK's tests/cluster, as `node` does."""
-    settings = {"urls": urls, "issuer": cluster.command(["token", "--ttl", token_seconds])}
+    settings = {"urls": urls, "issuer": cluster.command(["token", *token_options])}
     return node(SDK / "build/tests/cluster" / name, json.dumps(settings), env=trusting(cluster))

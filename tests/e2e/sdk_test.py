@@ -156,7 +156,7 @@ def edges():
 def tokens():
     """Over TLS, tokens expire several times, and then alice's are revoked."""
     with c.Cluster() as cluster:
-        with talking(cluster, cluster.urls(), token_seconds=TOKEN_SECONDS) as step:
+        with talking(cluster, cluster.urls(), token_options=("--ttl", TOKEN_SECONDS)) as step:
             end = time.monotonic() + 2 * TOKEN_SECONDS
             while time.monotonic() < end:
                 step("accept")
