@@ -116,7 +116,7 @@ class SkipTest(unittest.TestCase):
         self.assertEqual(self.exit_code("true", *command, PATH="/nonexistent"), 1)
 
     def test_a_python_test_that_lacks_outside_data_skips_in_ci(self):
-        command = (sys.executable, "-c", "import cluster; cluster.skip('no data', optional=True)")
+        command = (sys.executable, "-c", "import harness; harness.skip('no data', optional=True)")
         self.assertEqual(self.exit_code("true", *command), 77)
 
     def test_a_googletest_that_lacks_a_package_fails_only_in_ci(self):

@@ -58,6 +58,10 @@ class TailReaderTest : public testing::Test {
 TEST_F(TailReaderTest, PassesOverWhatIsGoneOnceAllBeforeItIsTakenAndWarns) {
   Answer(qq::ReadOutcome::kData, 3, 0, qq::MakeRun(3, 7, uint64_t{1}));
   for (int replica = 0; replica < 3; ++replica) Answer(qq::ReadOutcome::kTrimmed, 4, 9);
+  EXPECT_EQ(tail_.Take().through, Seq(2)) << "the first pass saves no progress";
+  GoOn();
+  Answer(qq::ReadOutcome::kData, 3, 0, qq::MakeRun(3, 7, uint64_t{1}));
+  for (int replica = 0; replica < 3; ++replica) Answer(qq::ReadOutcome::kTrimmed, 4, 9);
   GoOn();
   ASSERT_FALSE(tail_.empty());
   EXPECT_TRUE(notes_.empty());
