@@ -336,8 +336,9 @@ void Evaluator::Impl::PostToGroup(Uin group, const Residence& residence, const I
                         .first_epoch = epoch}));
   draft->Note(NoteOfMessage(FeedType::kMessageCreated, group, AccountKind::kGroup,
                             {epoch, Version(group_seq)}, message));
-  roster.FanOut(group_seq, row,
-                [&](const MemberHistory& member) { return member.WasSent(MomentOf(row)); });
+  roster.FanOut(group_seq, row, [&](const MemberHistory& member) {
+    return member.IsCertainAt(row.posted_us) ? member.WasSent(MomentOf(row)) : member.is_member();
+  });
 }
 
 // A copy that was sent on, parked, or is consumed in a dead region's role may come once more: its

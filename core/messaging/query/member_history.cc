@@ -109,12 +109,18 @@ bool MemberHistory::has_pending() const {
   return std::ranges::any_of(changes, &MemberChange::is_pending);
 }
 
+bool MemberHistory::IsCertainAt(int64_t at_us) const {
+  return std::ranges::none_of(changes, [&](const MemberChange& change) {
+    return change.is_implied && change.at_us > at_us;
+  });
+}
+
 bool MemberHistory::WasSent(const GroupMoment& post) const {
   return WasMember(*this, post, /*counts_late=*/false);
 }
 
 bool MemberHistory::Receives(const GroupMoment& post) const {
-  return WasSent(post) || WasMember(*this, post, /*counts_late=*/true);
+  return IsCertainAt(post.at_us) && (WasSent(post) || WasMember(*this, post, /*counts_late=*/true));
 }
 
 bool MemberHistory::MayHold(const GroupMoment& post) const {
@@ -130,7 +136,8 @@ bool MemberHistory::MayHold(const GroupMoment& post) const {
 }
 
 bool MemberHistory::MayRead(const GroupMoment& edit) const {
-  return Receives(edit) || std::ranges::any_of(changes, [&](const MemberChange& change) {
+  return WasSent(edit) || Receives(edit) ||
+         std::ranges::any_of(changes, [&](const MemberChange& change) {
            return change.is_member && (change.at_us > edit.at_us ||
                                        (!change.is_late && change.after_seq >= edit.group_seq));
          });

@@ -55,12 +55,16 @@ struct MemberHistory {
   bool IsMemberAt(int64_t at_us) const;
   bool is_member() const { return !changes.empty() && changes.back().is_member; }
   bool has_pending() const;
+  // Returns false if an older version changed the member row later. It kept only its last change,
+  // so the history can only guess whether the user was a member at that time.
+  bool IsCertainAt(int64_t at_us) const;
   // Returns the last change up to that time, or null.
   const MemberChange* LastUntil(int64_t at_us) const;
 
   // Returns whether the post went to the user when it entered the group.
   bool WasSent(const GroupMoment& post) const;
-  // Returns whether it did, or is due to the user because of a late change.
+  // Returns whether it did, or is due to the user because of a late change. It returns false if
+  // that is not certain.
   bool Receives(const GroupMoment& post) const;
   // Returns false only if the user certainly never got the post.
   bool MayHold(const GroupMoment& post) const;

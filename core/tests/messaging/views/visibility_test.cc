@@ -66,6 +66,45 @@ TEST_F(VisibilityTest, ARecalledMessageStaysListedAfterItsRecipientMoved) {
   EXPECT_EQ(History(alice, bob), Texts{""});
 }
 
+// Release 7e245da keeps only the member row, which has the last join or leave.
+class OldMemberRowTest : public VisibilityTest {
+ protected:
+  void DropHistoryOf(Uin user) {
+    WriteBatch batch;
+    batch.Delete(MemberHistoryKey(ShardOf(team, kShards), team, user));
+    ASSERT_TRUE(world.store(HomeOf(team)).Write(batch).ok());
+  }
+};
+
+TEST_F(OldMemberRowTest, AnEditRevealsNoPostToAReturningMember) {
+  Do(alice, Post(alice, 1, team, "secret"));
+  Do(team, JoinGroup{team, bob});
+  Do(team, LeaveGroup{team, bob});
+  DropHistoryOf(bob);
+  Do(team, JoinGroup{team, bob});
+  Do(alice, EditMessage{alice, ClientMessageId(1), "still secret"});
+  EXPECT_EQ(TextsOf(bob), Texts());
+}
+
+TEST_F(OldMemberRowTest, ALatePostSkipsAFormerMember) {
+  DoSkewed(alice, Post(alice, 1, team, "secret"), {});
+  DoSkewed(team, JoinGroup{team, bob}, {});
+  DoSkewed(team, LeaveGroup{team, bob}, {});
+  DropHistoryOf(bob);
+  world.Settle();
+  EXPECT_EQ(TextsOf(bob), Texts());
+}
+
+TEST_F(OldMemberRowTest, ALatePostReachesAMemberWhoRejoined) {
+  Do(team, JoinGroup{team, bob});
+  DoSkewed(alice, Post(alice, 1, team, "hello"), {});
+  DoSkewed(team, LeaveGroup{team, bob}, {});
+  DoSkewed(team, JoinGroup{team, bob}, {});
+  DropHistoryOf(bob);
+  world.Settle();
+  EXPECT_EQ(TextsOf(bob), Texts{"hello"});
+}
+
 TEST(MemberHistoryTest, FollowsAMemberRowOfAnOlderVersion) {
   const Row joined{{{}, Version(1)}, false, EncodeMember(10)};
   const Row left{{{}, Version(2)}, true, EncodeNumber(20)};
