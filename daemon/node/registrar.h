@@ -75,7 +75,7 @@ class Registrar {
   bool stop_ = false;
   std::optional<core::WriterEpoch> grant_above_;
   std::optional<replicator::CopyId> unlist_;
-  std::vector<replicator::NodeEntry> taken_nodes_;    // Of the last record that Take returned.
+  std::vector<replicator::NodeEntry> taken_nodes_;    // The nodes that Take last returned.
   std::vector<replicator::NodeEntry> counted_nodes_;  // The same, when `unlist_` was set.
   core::WriterEpoch granted_;                         // The epoch of the last grant taken.
   uint64_t version_ = 0;                              // Of the last record published.
