@@ -147,7 +147,7 @@ upgrade-from-%:
 	  python3 -B tests/e2e/upgrade_test.py from_release
 
 .PHONY: runbooks
-runbooks: build  ## The runbooks of docs/operations.md, by hand, as over several machines
+runbooks: build  ## The runbooks of docs/operate/operations.md, by hand, as over several machines
 	@HOMEPORT_BIN=$(CURDIR)/build/bin python3 -B tests/e2e/runbooks.py
 
 .PHONY: deb-test deployment-test install-test helm-test
@@ -155,7 +155,7 @@ deb-test: deb  ## The packages on a fresh Debian 12 under systemd; needs root
 	@scripts/install-deps.sh debootstrap systemd-container
 	@python3 -B tests/packaging/deb_test.py $(BUILD)/packages
 
-deployment-test: deb  ## The commands of docs/deployment.md, on ten containers; needs root
+deployment-test: deb  ## The commands of docs/operate/deployment.md, on ten containers; needs root
 	@scripts/install-deps.sh debootstrap iproute2 systemd-container
 	@python3 -B tests/packaging/deployment_test.py $(BUILD)/packages
 

@@ -1,6 +1,6 @@
 // homeportd: a region, a replica of it, or both in one process; a gateway more of a region; or the
 // coordination store.
-// docs/operations.md.
+// docs/operate/operations.md.
 #include <fmt/format.h>
 #include <prometheus/registry.h>
 #include <signal.h>

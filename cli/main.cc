@@ -1,4 +1,4 @@
-// homeport: the operator's and client's command. docs/cli.md.
+// homeport: the operator's and client's command. docs/reference/cli.md.
 #include <fmt/format.h>
 #include <signal.h>
 
@@ -70,7 +70,8 @@ int Run(int argc, char** argv) {
   line.app.footer(
       "To get started, run `homeport up --data ./cluster`. Then, in another terminal, run:\n"
       "  homeport --data ./cluster user create alice --home sh\n"
-      "See docs/cli.md for the command reference and docs/operations.md for the runbooks.");
+      "See docs/reference/cli.md for the command reference and docs/operate/operations.md for the "
+      "runbooks.");
   if (const auto exit_code = line.app.Parse(argc, argv)) return *exit_code;
   return line.action();
 }

@@ -1,4 +1,5 @@
-# The rules of `cmake --install BUILD --prefix P`, which docs/install.md describes. The components:
+# The rules of `cmake --install BUILD --prefix P`, which docs/operate/install.md describes. The
+# components:
 #
 #   programs  homeport and homeportd.
 #   support   The systemd units, man pages, shell completion, examples, alert rules and manual.

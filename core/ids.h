@@ -1,6 +1,6 @@
 // Strong types for every number that has a meaning. Mixing two does not compile.
 //
-// The words are those of docs/glossary.md. For fmt include core/format.h.
+// The words are those of docs/reference/glossary.md. For fmt include core/format.h.
 #pragma once
 
 #include <compare>

@@ -4,7 +4,8 @@
 //
 //   if (HOMEPORT_PLANTED("no-fill") || !filled) ...
 //
-// tests/sim/bugs_machines.cc describes the bugs of the queue, and docs/simulation.md the others.
+// tests/sim/bugs_machines.cc describes the bugs of the queue, and docs/internals/testing.md the
+// others.
 #pragma once
 
 #ifdef HOMEPORT_PLANTED_BUGS

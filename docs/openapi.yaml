@@ -3,8 +3,8 @@ info:
   title: Homeport, one region's gateway
   version: "1"
   description: >
-    The HTTP API of a gateway, which docs/gateway.md explains. Ids have 64 bits and are sent as
-    strings. Bytes that are valid UTF-8 appear under their own key, and other bytes appear in
+    The HTTP API of a gateway, which docs/build/gateway.md explains. Ids have 64 bits and are sent
+    as strings. Bytes that are valid UTF-8 appear under their own key, and other bytes appear in
     base64. Every route can also be called on the WebSocket by its operationId. A test checks that
     this file lists the same routes as the server.
 
@@ -16,15 +16,15 @@ info:
 
     If the cluster has `[auth]`, every route except `hello` needs a bearer token. A missing, invalid,
     expired or revoked token returns UNAUTHENTICATED (401). A valid token that does not allow the
-    request returns REFUSED (403). docs/security.md says who may call what. Without `[auth]`, no
-    route needs a token.
+    request returns REFUSED (403). docs/operate/security.md says who may call what. Without
+    `[auth]`, no route needs a token.
 
     Any request may have the header `Homeport-Timeout-Ms`, which says how many more milliseconds
     the caller waits. It must be an integer from 1 to 3600000, or the response is BAD_REQUEST (400).
     The server waits for at most 10 s, which is also the default, besides the wait of a long poll.
     It does not start a request after its timeout. The response is then UNAVAILABLE (503), which
     leaves the outcome unknown, or OVERLOADED (429). An overloaded region also sheds requests by
-    class and by user, as docs/overload.md explains. A request that returns OVERLOADED had no effect.
+    class and by user, as docs/internals/overload.md explains. A request that returns OVERLOADED had no effect.
 servers:
   - url: "{scheme}://{address}"
     description: The `api` address of a region, a gateway or an edge
@@ -609,7 +609,7 @@ paths:
   /v1/stream:
     get:
       operationId: stream
-      summary: Opens a WebSocket for requests and notifications (see docs/gateway.md)
+      summary: Opens a WebSocket for requests and notifications (see docs/build/gateway.md)
       description: >
         The upgrade request needs no token. If the cluster has `[auth]`, the first message must be
         a StreamAuth, within 10 s, and the server responds with a StreamAuthenticated. Send another
@@ -629,7 +629,7 @@ components:
       type: http
       scheme: bearer
       bearerFormat: JWT
-      description: Needed only if the cluster has `[auth]`. docs/security.md lists the claims and scopes
+      description: Needed only if the cluster has `[auth]`. docs/operate/security.md lists the claims and scopes
   parameters:
     Once:
       name: client_message_id
@@ -649,7 +649,8 @@ components:
   responses:
     Problem:
       description: >
-        An error in the format of RFC 9457. docs/gateway.md explains the error codes. They include
+        An error in the format of RFC 9457. docs/build/gateway.md explains the error codes. They
+        include
         UNAUTHENTICATED (401) for a missing or unacceptable token, and REFUSED (403) for a request
         that the token does not allow.
       headers:

@@ -1,5 +1,5 @@
 // Drafts: what a user has begun to write and not sent yet, the same on all of its devices. A table
-// of a team's own: docs/extending.md.
+// of a team's own: docs/build/extending.md.
 #pragma once
 
 #include <map>

@@ -13,15 +13,12 @@ from pathlib import Path
 
 import help_text
 import man_pages
+import manual
 import shell_completion
 
 PACKAGING = Path(__file__).resolve().parent
 PROJECT = PACKAGING.parent
 PROGRAMS = ("homeport", "homeportd")
-# The pages keep their relative paths, so that the links between them work.
-MANUAL = ("README.md", "docs/**/*.md", "docs/*.yaml", "docs/images/*", "bench/README.md",
-          "bench/baselines/README.md", "docker/README.md", "quorum_queue/README.md",
-          "tests/models/README.md", "CHANGELOG.md")
 
 
 def project_version() -> str:
@@ -57,8 +54,6 @@ def copied_files() -> Iterator[tuple[str, Path]]:
     yield "share/homeport/grafana/homeport.json", PROJECT / "docker/grafana/homeport.json"
     for example in sorted(PACKAGING.glob("examples/*")):
         yield f"share/doc/homeport/examples/{example.name}", example
-    for page in sorted(page for pattern in MANUAL for page in PROJECT.glob(pattern)):
-        yield f"share/doc/homeport/{page.relative_to(PROJECT)}", page
 
 
 def write(path: Path, content: bytes) -> None:
@@ -73,6 +68,7 @@ def install(programs: Path, prefix: Path, bindir: Path, destdir: str) -> list[Pa
     """
     files = {prefix / name: text.encode() for name, text in generated_files(programs, bindir)}
     files |= {prefix / name: source.read_bytes() for name, source in copied_files()}
+    files |= {prefix / "share/doc/homeport" / name: page for name, page in manual.files().items()}
     for path, content in files.items():
         write(Path(f"{destdir}{path}"), content)
     return list(files)

@@ -12,7 +12,7 @@
 //  (1) commands leave once each, in the order in which they came
 //  (2) none is due later than `linger_max` after it came
 //
-// Pure; not thread safe. docs/replication.md, "Batching commands".
+// Pure; not thread safe. docs/internals/replication.md, "Batching commands".
 #pragma once
 
 #include <optional>

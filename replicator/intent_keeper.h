@@ -13,7 +13,7 @@
 //  (1) through(region) rises over entries whose intents for it are all rows, or consumed
 //  (2) what waits in memory is bounded by the reader's credit
 //
-// Part of ShardPrimary. Not thread safe. docs/replication.md, "Trim".
+// Part of ShardPrimary. Not thread safe. docs/internals/replication.md, "Trim".
 #pragma once
 
 #include <cstdint>

@@ -66,7 +66,7 @@ struct RegionOptions {
   uint64_t pending_bytes_max = 64 << 20;
   core::Duration flush_every = std::chrono::seconds(10);  // of the store, while there is news
   // The least time between two announcements of commits that no other region acts on
-  // (docs/replication.md, "Announcing commits").
+  // (docs/internals/replication.md, "Announcing commits").
   core::Duration announce_every = std::chrono::milliseconds(8);
   // What one own stream keeps for a region that does not follow; 0: for ever.
   uint64_t retention_bytes = 0;

@@ -2,7 +2,7 @@
 // that never changes, 3 * (its group's id - 1) + slot; inside, writers and readers count the groups
 // they were given.
 //
-// A value. docs/quorum_queue.md, "Groups".
+// A value. docs/internals/quorum_queue.md, "Groups".
 #pragma once
 
 #include <algorithm>

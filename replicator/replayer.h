@@ -11,7 +11,8 @@
 //     of it is fetched from them, up to a cut, and goes the same way
 //
 // A region that began with another's snapshot has rows of entries that its relay log lacks: those
-// that the stream's home still has are read first, for the relay log alone (docs/bootstrap.md).
+// that the stream's home still has are read first, for the relay log alone
+// (docs/internals/bootstrap.md).
 //
 // Invariants:
 //  (1) an entry is applied only when the relay log has it on disk

@@ -108,8 +108,8 @@ class ShardPrimary {
   void TailAnswer(Instant now, StreamId stream, uint8_t replica, quorum_queue::ReadAnswer answer,
                   Outbox* out);
   void SetTailReplicas(Instant now, StreamId stream, const RegionReplicas& replicas, Outbox* out);
-  // Both before the end of a turn (docs/return.md, "Members first"). A tail that was read ahead
-  // goes on in order once that is consumed everywhere, unless it is held.
+  // Both before the end of a turn (docs/internals/return.md, "Members first"). A tail that was read
+  // ahead goes on in order once that is consumed everywhere, unless it is held.
   void SettleTails(Instant now, Outbox* out);
   void HoldTailOf(Incarnation dead, bool held);
   // Evaluates what waits and sends it.

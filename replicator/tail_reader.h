@@ -11,7 +11,7 @@
 //  (2) what is gone everywhere is passed over, told, once all before it was taken
 //  (3) ahead, `through` stays before the gap: whoever begins there anew reads ahead again
 //
-// Pure; part of ShardPrimary; not thread safe. docs/return.md.
+// Pure; part of ShardPrimary; not thread safe. docs/internals/return.md.
 #pragma once
 
 #include <algorithm>

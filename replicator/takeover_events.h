@@ -2,7 +2,7 @@
 // coordination store says, and carries answers there; regions fetch entries of the dead from one
 // another.
 //
-// Events and effects of region.h. docs/takeover.md.
+// Events and effects of region.h. docs/internals/failover.md.
 #pragma once
 
 #include <cstdint>

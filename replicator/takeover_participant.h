@@ -18,7 +18,7 @@
 //      began with a snapshot pulls on until its relay log has what no live region may have
 //  (4) takeovers are learned in their order, each when the dead streams are applied to their cuts
 //
-// Part of Region. Not thread safe. docs/takeover.md.
+// Part of Region. Not thread safe. docs/internals/failover.md.
 #pragma once
 
 #include <cstdint>

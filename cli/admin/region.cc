@@ -33,7 +33,7 @@ struct Options {
   std::string region;
   std::string to;  // "hk,ca"
   std::string list;
-  // More would take over 10 % of what those who stay get done: docs/performance.md.
+  // More would take over 10 % of what those who stay get done: docs/reference/performance.md.
   std::string rate = "200/s";
 };
 

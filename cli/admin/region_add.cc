@@ -1,5 +1,5 @@
 // homeport region add: one more region in a cluster on this machine, while it runs
-// (docs/bootstrap.md).
+// (docs/internals/bootstrap.md).
 //
 // This command makes the region's directories and writes it into cluster.toml. All else is done by
 // the supervisor and the daemons; the command only looks on.
@@ -57,7 +57,7 @@ Status CheckCluster(const ClusterConfig& config, const Options& options) {
   if (config.coordination.kind == core::CoordinationKind::kNone) {
     return Status::Refused(fmt::format(
         "the cluster has no coordination store, which gives a new region its number: add "
-        "[coordination] to {} first (docs/operations.md)",
+        "[coordination] to {} first (docs/operate/operations.md)",
         config.file));
   }
   if (IsOnHosts(config, options.topology)) return {};

@@ -10,7 +10,7 @@ namespace homeport::cli {
 
 struct ClusterProblem {
   std::string region;  // Empty if the problem concerns the whole cluster.
-  std::string cause;   // A fixed word. docs/monitoring.md lists them.
+  std::string cause;   // A fixed word. docs/operate/monitoring.md lists them.
   std::string detail;  // A sentence that names the region.
 };
 

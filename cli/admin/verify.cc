@@ -287,7 +287,7 @@ int Report(const VerifyReport& report, const ClusterConfig& config, Format forma
   }
   Say(fmt::format(
       "homeport: verify failed: {} tables differ between regions\n"
-      "  try: run it again; if they still differ, keep all data and see docs/operations.md",
+      "  try: run it again; if they still differ, keep all data and see docs/operate/operations.md",
       report.differences.size()));
   return kExitFailed;
 }

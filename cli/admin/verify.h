@@ -40,7 +40,7 @@ struct VerifyReport {
 };
 
 // Waits until every stream is applied everywhere and nothing is on its way, then compares a digest
-// of every table of every shard between all regions that are not dead (docs/takeover.md).
+// of every table of every shard between all regions that are not dead (docs/internals/failover.md).
 // kUnavailable when that state is not reached in time.
 core::Result<VerifyReport> Verify(router::Client& client, const core::ClusterConfig& config,
                                   const VerifyOptions& options);

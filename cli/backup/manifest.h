@@ -1,5 +1,5 @@
 // A manifest describes one backup. It is written last, so a backup without one does not exist.
-// docs/formats.md has the format.
+// docs/reference/formats.md has the format.
 #pragma once
 
 #include <cstdint>

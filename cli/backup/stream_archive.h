@@ -1,5 +1,5 @@
 // The stream archive of a backup holds the entries of all live streams that follow its positions,
-// in numbered segment files. docs/formats.md has their format.
+// in numbered segment files. docs/reference/formats.md has their format.
 #pragma once
 
 #include <atomic>

@@ -1,5 +1,5 @@
 // homeport bench outage: how long users wait when a node or a zone fails, or is taken out of
-// service. See docs/nodes.md.
+// service. See docs/internals/nodes.md.
 #include <fmt/format.h>
 #include <signal.h>
 

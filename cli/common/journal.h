@@ -1,4 +1,5 @@
-// Journal: a command's record of what it does, kept by the cluster (docs/admin_commands.md).
+// Journal: a command's record of what it does, kept by the cluster
+// (docs/internals/admin_commands.md).
 //
 // The record is written when the command begins, now and then while it works, and when it ends. If
 // no region takes it that is said, and the command goes on.

@@ -45,18 +45,19 @@ std::string_view WhatToTry(const core::Status& why) {
     case Code::kTooLarge:
       return "split the request into smaller ones";
     case Code::kBadRequest:
-      return "see `homeport --help` and docs/cli.md";
+      return "see `homeport --help` and docs/reference/cli.md";
     case Code::kUnavailable:
       return "see `homeport status`; start the processes with `systemctl start homeport.target` on "
              "a host, or with `homeport up --data DIR` in a local cluster";
     case Code::kCorrupt:
-      return "see docs/operations.md; do not delete anything before reading it";
+      return "see docs/operate/operations.md; do not delete anything before reading it";
     case Code::kIo:
       return "check path, permissions and free space";
     case Code::kResync:
       return "sync again without a sync token";
     case Code::kRefused:
-      return "see docs/messaging.md for users and groups, docs/operations.md for regions";
+      return "see docs/build/messaging.md for users and groups, docs/operate/operations.md for "
+             "regions";
     case Code::kUnauthenticated:
       return "give a certificate with --cert, or a token with --token-file";
     case Code::kOk:

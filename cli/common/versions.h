@@ -11,7 +11,7 @@
 
 namespace homeport::cli {
 
-// The newest format that this program writes. See docs/formats.md.
+// The newest format that this program writes. See docs/reference/formats.md.
 inline constexpr int kFormatVersion = core::kChatFormat;
 // The format that adds removed regions and the published membership.
 inline constexpr int kMembershipFormat = 5;

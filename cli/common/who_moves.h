@@ -1,6 +1,6 @@
 // WhoMoves: of commands that move users or resolve conflicts, as the journal has them: which one
-// came first, so that the other operator is told by whom and since when. docs/admin_commands.md,
-// "Journal".
+// came first, so that the other operator is told by whom and since when.
+// docs/internals/admin_commands.md, "Journal".
 //
 // Pure.
 #pragma once

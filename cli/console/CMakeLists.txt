@@ -1,7 +1,7 @@
 # The program contains the page and the runbooks, so the console needs no other file.
 file(GLOB embedded CONFIGURE_DEPENDS web/*.*)
 foreach(page operations zones security_runbooks monitoring)
-  list(APPEND embedded ${CMAKE_SOURCE_DIR}/docs/${page}.md)
+  list(APPEND embedded ${CMAKE_SOURCE_DIR}/docs/operate/${page}.md)
 endforeach()
 
 # npm installs uPlot into the build directory, and checks it against the hash in package-lock.json.

@@ -18,7 +18,7 @@ class Actions {
   explicit Actions(Globals globals) : globals_(std::move(globals)) {}
 
   // Checks the request and the operator's role, and returns what the action would do. It changes
-  // nothing. docs/console.md has the keys of both.
+  // nothing. docs/operate/console.md has the keys of both.
   Result<Json> Plan(const Json& request);
   // Starts a planned action in the background, and returns its job. The command goes on if the
   // console ends.

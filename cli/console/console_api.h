@@ -1,4 +1,4 @@
-// The JSON routes of the console, below /api/. docs/console.md lists them. Thread safe.
+// The JSON routes of the console, below /api/. docs/operate/console.md lists them. Thread safe.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
 // homeport conflict list | show | resolve: rows that a dead region had changed, and somebody else
-// since. docs/return.md.
+// since. docs/internals/return.md.
 #include <fmt/format.h>
 
 #include <algorithm>

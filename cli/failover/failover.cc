@@ -1,5 +1,5 @@
 // homeport region failover plan | apply | verify | status | abort: another region goes on for one
-// that is dead. docs/takeover.md, docs/operations.md.
+// that is dead. docs/internals/failover.md, docs/operate/operations.md.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 

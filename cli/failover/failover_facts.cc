@@ -49,7 +49,8 @@ Result<std::unique_ptr<FailoverCluster>> FailoverCluster::Connect(const Globals&
   ASSIGN_OR_RETURN(const ClusterConfig config, LoadCluster(globals));
   if (config.coordination.kind == core::CoordinationKind::kNone) {
     return Status::BadRequest(
-        "this cluster has no coordination store, and a failover needs one (docs/coordination.md)");
+        "this cluster has no coordination store, and a failover needs one "
+        "(docs/internals/coordination.md)");
   }
   Globals via = globals;
   if (via.via.empty()) via.via = heir;

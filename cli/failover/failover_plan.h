@@ -1,5 +1,5 @@
 // FailoverPlan: what would be missing if a region were taken over now, by all that can be asked.
-// Pure. docs/takeover.md, docs/operations.md.
+// Pure. docs/internals/failover.md, docs/operate/operations.md.
 #pragma once
 
 #include <cstdint>

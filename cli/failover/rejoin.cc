@@ -1,5 +1,5 @@
 // homeport region rejoin, region failback: a region that was taken over comes back, and its users
-// to it. docs/return.md.
+// to it. docs/internals/return.md.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -147,10 +147,10 @@ Status CheckMayRejoin(const ClusterConfig& config, const TakeoverView& view,
   }
   if (is_on_hosts) return {};
   if (IsUp(config.data)) return CheckDirectories(config, region);
-  return Status::Unavailable(
-      fmt::format("the cluster in {0} is not up, or not on this machine: run `homeport up --data "
-                  "{0} --detach` first; for a region on its own machines, see docs/operations.md",
-                  config.data));
+  return Status::Unavailable(fmt::format(
+      "the cluster in {0} is not up, or not on this machine: run `homeport up --data "
+      "{0} --detach` first; for a region on its own machines, see docs/operate/operations.md",
+      config.data));
 }
 
 // The region's last life before this one, whatever it is called: nullptr: there was none.

@@ -1,4 +1,5 @@
-// Waits until the entries that only a failed region had are reconciled. See docs/return.md.
+// Waits until the entries that only a failed region had are reconciled. See
+// docs/internals/return.md.
 #pragma once
 
 #include <cstdint>

@@ -104,7 +104,7 @@ void AddFeed(CommandLine& line) {
     return line.Add(noun, name, help, [&globals = line.globals, options, name, run] {
       StopFeedOnSignals();
       const Status done = run(globals, *options);
-      return done.ok() ? kExitOk : PrintError("feed " + name, done, "see docs/feed.md");
+      return done.ok() ? kExitOk : PrintError("feed " + name, done, "see docs/build/feed.md");
     });
   };
   flags::App* tail = add("tail", "Print each change as a line of JSON", TailFeed);

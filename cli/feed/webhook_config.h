@@ -1,4 +1,4 @@
-// The operator's file of webhook targets. docs/feed.md lists its keys.
+// The operator's file of webhook targets. docs/build/feed.md lists its keys.
 #pragma once
 
 #include <string>

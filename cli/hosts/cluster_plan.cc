@@ -40,7 +40,7 @@ Status CheckStillMatches(const ClusterConfig& config, const Topology& topology) 
       if (hosts.contains(zone.host)) continue;
       return Status::Refused(fmt::format(
           "{} already has a cluster in which {} is not on {}. To move a running cluster's "
-          "processes, see docs/deployment.md; otherwise plan into a new directory",
+          "processes, see docs/operate/deployment.md; otherwise plan into a new directory",
           config.PathOf("."), wanted.name, zone.host));
     }
   }

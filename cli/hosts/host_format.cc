@@ -217,7 +217,8 @@ Status FormatGlobalStore(const ClusterConfig& config, const HostProcess& store, 
   if (store.etcd != nullptr) return replace ? ReplaceEtcdMember(store) : Status();
   if (!replace) return coordination::FormatCoordination(store.directory, config.cluster);
   return Status::Refused(
-      "the embedded coordination store had its only copy on this host; see docs/operations.md");
+      "the embedded coordination store had its only copy on this host; see "
+      "docs/operate/operations.md");
 }
 
 }  // namespace

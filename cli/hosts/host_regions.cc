@@ -22,7 +22,7 @@ Result<core::RegionConfig> PlanIncarnation(const ClusterConfig& config, const To
   if (config.security.tls != core::TlsMode::kOff && !CertStore(config).HasAuthorityKey()) {
     return Status::BadRequest(
         "the region needs new certificates, so run this in the plan directory, which has the CA's "
-        "key; with a CA of your own, see docs/operations.md");
+        "key; with a CA of your own, see docs/operate/operations.md");
   }
   ASSIGN_OR_RETURN(const core::Incarnation number, ClaimRegionNumber(config, name));
   ASSIGN_OR_RETURN(core::RegionConfig region, LayOutRegion(config, topology, wanted, number));
@@ -69,8 +69,8 @@ Result<ClusterConfig> PlanNextIncarnation(ClusterConfig config, const std::strin
   const auto place = std::ranges::find(config.regions, region, &core::RegionConfig::name);
   core::RegionConfig former = *place;
   if (former.nodes.empty()) {
-    return Status::BadRequest(
-        fmt::format("{} has no nodes, so it rejoins by hand; see docs/operations.md", region));
+    return Status::BadRequest(fmt::format(
+        "{} has no nodes, so it rejoins by hand; see docs/operate/operations.md", region));
   }
   ASSIGN_OR_RETURN(const Topology topology,
                    topology_file.empty() ? TopologyOf(former) : LoadTopology(topology_file));

@@ -9,7 +9,7 @@
 namespace homeport::cli {
 
 struct ConfigWarning {
-  std::string check;  // A fixed word. docs/cli.md lists them.
+  std::string check;  // A fixed word. docs/reference/cli.md lists them.
   std::string detail;
 };
 

@@ -1,5 +1,5 @@
 // The topology file, in which an operator names the regions, zones and hosts of a cluster. See
-// docs/deployment.md.
+// docs/operate/deployment.md.
 #pragma once
 
 #include <cstdint>

@@ -97,7 +97,7 @@ Result<ClusterConfig> OpenOrMake(const MakeClusterOptions& make, bool* made) {
   if (make.secure &&
       (config.security.tls != core::TlsMode::kRequire || !config.security.auth.is_on())) {
     return Status::BadRequest(fmt::format(
-        "--secure is for a new cluster; docs/security.md shows how to secure the one in {}",
+        "--secure is for a new cluster; docs/operate/security.md shows how to secure the one in {}",
         make.data));
   }
   RETURN_IF_ERROR(UseCredentials({}, config));

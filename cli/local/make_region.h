@@ -1,5 +1,6 @@
 // MakeRegion: one region more in a cluster on this machine: a number of its own, its directories,
-// and its place in cluster.toml. It begins with what another region has (docs/bootstrap.md).
+// and its place in cluster.toml. It begins with what another region has
+// (docs/internals/bootstrap.md).
 #pragma once
 
 #include <memory>

@@ -1,5 +1,5 @@
 // Supervisor: regions that are added while it runs. The configuration is the one truth: who adds a
-// region writes it there, and may die then (docs/bootstrap.md).
+// region writes it there, and may die then (docs/internals/bootstrap.md).
 #include <signal.h>
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // homeport id allocate | status | decode: ids that are given out once in the life of the cluster
-// (docs/names.md).
+// (docs/internals/names.md).
 #include <fmt/format.h>
 
 #include "cli/common/verbs.h"

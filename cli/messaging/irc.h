@@ -1,6 +1,6 @@
 // IRC logs: the lines of a raw channel log, and what an import of them does. Pure.
 //
-// Rules, over all files in the order given, line by line (docs/cli.md, "import irc"):
+// Rules, over all files in the order given, line by line (docs/reference/cli.md, "import irc"):
 //   [HH:MM] <nick> text                    a message: the text is all after the first "> ",
 //                                          byte for byte
 //   === nick [user@host] has joined #chan  joins

@@ -1,5 +1,5 @@
 // homeport name claim | release | rename | transfer | show | list | partition: names that are
-// unique in the whole cluster (docs/names.md).
+// unique in the whole cluster (docs/internals/names.md).
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// homeport record put | get | list | delete: records of a team's table (docs/extending.md), read at
-// a level, and written only over a version.
+// homeport record put | get | list | delete: records of a team's table (docs/build/extending.md),
+// read at a level, and written only over a version.
 #include <fmt/format.h>
 
 #include <map>

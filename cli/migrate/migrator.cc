@@ -15,7 +15,7 @@ namespace {
 constexpr core::Duration kTurn = std::chrono::milliseconds(20);
 constexpr size_t kFailuresKept = 5;
 // Who is asked together shares the entries of the logs, and their syncs: one by one, 240 users a
-// second took a third of what the region they move to can do; docs/performance.md.
+// second took a third of what the region they move to can do; docs/reference/performance.md.
 constexpr double kSecondsTogether = 0.1;
 
 }  // namespace

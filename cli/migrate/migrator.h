@@ -6,7 +6,7 @@
 //
 // A run that broke off is repeated: who is there already is not moved. It stops asking when too
 // many have left and are not heard of, or are refused one after the other: their new home is in
-// trouble, and whoever stays is served. docs/mastership.md.
+// trouble, and whoever stays is served. docs/internals/mastership.md.
 #pragma once
 
 #include <cstdint>

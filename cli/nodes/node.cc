@@ -1,4 +1,5 @@
-// homeport node list | add | remove | drain | undrain | rebalance | convert. See docs/nodes.md.
+// homeport node list | add | remove | drain | undrain | rebalance | convert. See
+// docs/internals/nodes.md.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -86,7 +87,7 @@ int ListNodes(const Globals& globals, const NodeOptions& options) {
   if (globals.format == Format::kJson) {
     PrintJson({{"nodes", all}});
   } else if (table.empty()) {
-    Say("no region has nodes; docs/zones.md says how to convert one");
+    Say("no region has nodes; docs/operate/zones.md says how to convert one");
   } else {
     table.Print();
   }
@@ -267,7 +268,7 @@ Status ConvertRegion(const Globals& globals, const NodeOptions& options) {
   if (!IsUp(config.data)) {
     return Status::BadRequest(
         "this command is for a cluster that `homeport up` runs on this machine. On separate hosts, "
-        "follow docs/zones.md");
+        "follow docs/operate/zones.md");
   }
   RETURN_IF_ERROR(CheckAuthority(*connection.client, "node convert"));
   if (const core::RegionConfig& region = *config.FindRegion(options.target); region.nodes.empty()) {

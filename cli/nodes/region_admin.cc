@@ -56,10 +56,10 @@ Result<const core::RegionConfig*> RegionWithNodes(const ClusterConfig& config,
   RETURN_IF_ERROR(CheckRegion(config, name));
   const core::RegionConfig* region = config.FindRegion(name);
   if (!region->nodes.empty()) return region;
-  return Status::BadRequest(
-      fmt::format("region {} is one daemon: {} has no [[region.node]] for it. docs/zones.md says "
-                  "how to convert it",
-                  name, config.file));
+  return Status::BadRequest(fmt::format(
+      "region {} is one daemon: {} has no [[region.node]] for it. docs/operate/zones.md says "
+      "how to convert it",
+      name, config.file));
 }
 
 Status CheckZone(const core::RegionConfig& region, const std::string& zone) {

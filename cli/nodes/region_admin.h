@@ -15,7 +15,7 @@
 
 namespace homeport::cli {
 
-inline constexpr const char* kSeeZones = "see `homeport node list` and docs/zones.md";
+inline constexpr const char* kSeeZones = "see `homeport node list` and docs/operate/zones.md";
 
 // "sh/a" on the command line. `part` is empty if only a region was named.
 struct Target {

@@ -1,4 +1,4 @@
-// homeport zone block | unblock | check | drill | kill | start. See docs/nodes.md.
+// homeport zone block | unblock | check | drill | kill | start. See docs/internals/nodes.md.
 #include <fmt/format.h>
 
 #include <chrono>

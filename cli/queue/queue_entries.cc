@@ -103,7 +103,7 @@ int Tell(std::string_view what, const NamedStream& stream, const End& end) {
                   what, nowhere->seq.value(), stream.name));
   Say(
       fmt::format("  try: start every replica of {}, and keep their directories "
-                  "(docs/operations.md); --from {} shows what follows",
+                  "(docs/operate/operations.md); --from {} shows what follows",
                   stream.region->name, nowhere->seq.value() + 1));
   return kExitFailed;
 }

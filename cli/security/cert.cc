@@ -132,7 +132,7 @@ void AddCert(CommandLine& line) {
       const Result<ClusterConfig> config = LoadConfigOnly(globals);
       const Status done =
           config.ok() ? (CertCommand{globals, *options, *config}.*act)() : config.status();
-      return done.ok() ? kExitOk : PrintError("cert " + verb, done, "see docs/security.md");
+      return done.ok() ? kExitOk : PrintError("cert " + verb, done, "see docs/operate/security.md");
     };
     return line.Add(noun, verb, help, run)->example("homeport cert " + verb + arguments);
   };

@@ -183,7 +183,7 @@ TEST(IrcImportTest, MembersFromBeforeReceiveAndNeedNotJoin) {
 }
 
 TEST(HomeOfNickTest, NeverChanges) {
-  // Fixed by docs/cli.md: users of earlier imports are found at the same homes.
+  // Fixed by docs/reference/cli.md: users of earlier imports are found at the same homes.
   EXPECT_EQ(HomeOfNick("alice", 3), 0u);
   EXPECT_EQ(HomeOfNick("ubuntu", 3), 1u);
   EXPECT_EQ(HomeOfNick("carol", 3), 2u);

@@ -1,6 +1,6 @@
 @0xc3a8f0b6d2417e95;
 # The coordination store: what its clients and our own server say to one another, and what that server
-# keeps on disk. docs/formats.md.
+# keeps on disk. docs/reference/formats.md.
 # One message is one frame. `version` and `number` keep their places in every version, so that a request
 # we cannot read can still be answered.
 

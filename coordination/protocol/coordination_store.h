@@ -4,7 +4,7 @@
 //   Begin(request) --> ... --> Take: its answer, once
 //
 // Implementations: MemoryCoordination (simulators, tests), EmbeddedClient (our own server), and
-// EtcdClient. docs/coordination.md.
+// EtcdClient. docs/internals/coordination.md.
 #pragma once
 
 #include <cstdint>

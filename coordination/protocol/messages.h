@@ -2,7 +2,7 @@
 //
 // A row is a small value under a key, with the revision that wrote it. The store has one revision,
 // which every change raises by one: of two changes it is plain which came first. Plain data; the
-// rules are in docs/coordination.md.
+// rules are in docs/internals/coordination.md.
 #pragma once
 
 #include <cstdint>

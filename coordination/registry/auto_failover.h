@@ -11,7 +11,7 @@
 // work there.
 //
 // REQUIRES: fence = lease, so that whoever lacks its lease accepts no writes. Pure; not thread
-// safe. docs/coordination.md, "Without an operator".
+// safe. docs/internals/coordination.md, "Without an operator".
 #pragma once
 
 #include <optional>

@@ -23,7 +23,7 @@ namespace {
 
 constexpr size_t kRegionBytesMax = 16;
 constexpr uint64_t kIncarnationMax = std::numeric_limits<uint16_t>::max();
-// Of a writer epoch's counter (docs/formats.md).
+// Of a writer epoch's counter (docs/reference/formats.md).
 constexpr uint64_t kEpochCounterMax = (uint64_t{1} << 40) - 1;
 
 std::string EncodeNumber(uint64_t number) {
@@ -187,7 +187,7 @@ RecordChange::Decision RegisterIncarnation::Decide(const Rows& rows) {
   if (const auto row = rows.find(key); row != rows.end()) {
     const auto known = DecodeIncarnation(row->second.value);
     if (!known.ok()) return known.status();
-    // Whatever it is called by now: who is over may have another name (docs/return.md).
+    // Whatever it is called by now: who is over may have another name (docs/internals/return.md).
     const bool joins = known->state == IncarnationState::kJoining;
     if (known->state != IncarnationState::kLive && !joins) {
       return Status::Fenced(fmt::format(

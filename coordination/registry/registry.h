@@ -6,8 +6,9 @@
 //   epochs/00007           up to where numbers for its writer epochs are reserved
 //   ids/00007              and those for its ids
 //
-// Takeovers have a record of their own, kept by those who carry them out (docs/takeover.md).
-// Pure. docs/coordination.md, "What it holds".
+// Takeovers have a record of their own, kept by those who carry them out
+// (docs/internals/failover.md).
+// Pure. docs/internals/coordination.md, "What it holds".
 #pragma once
 
 #include <map>

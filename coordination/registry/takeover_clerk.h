@@ -5,7 +5,8 @@
 //              --> it is the heir, and nobody is awaited --> AdvanceTakeover
 //
 // All it goes by is in the store, so its next life, or that of the heir, goes on where this one
-// ended. Pure: feed it answers, one question at a time. Not thread safe. docs/takeover.md.
+// ended. Pure: feed it answers, one question at a time. Not thread safe.
+// docs/internals/failover.md.
 #pragma once
 
 #include <memory>

@@ -10,7 +10,7 @@
 // Ids of attempts never come again, so an answer to an earlier one is nothing to a later one. In
 // the compare-and-set that commits, the dead are marked as such: they never serve again.
 //
-// Pure. docs/takeover.md.
+// Pure. docs/internals/failover.md.
 #pragma once
 
 #include <map>

@@ -12,7 +12,7 @@
 //  (2) a row's lease is in leases_
 //  (3) nothing is answered that is not in a batch given out before or with it
 //
-// Not thread safe. docs/coordination.md.
+// Not thread safe. docs/internals/coordination.md.
 #pragma once
 
 #include <deque>

@@ -1,5 +1,5 @@
 // ClusterConfig: what every process of a cluster must know, read from one TOML file
-// (docs/configuration.md).
+// (docs/reference/configuration.md).
 //
 // The file is made by `homeport init` or `homeport up`. Errors name the file, the key and what was
 // expected.
@@ -32,13 +32,13 @@ struct ReplicaConfig {
 };
 
 enum class CoordinationKind : uint8_t { kNone, kEmbedded, kEtcd };
-// What a region that is cut off does (docs/coordination.md, "Fence").
+// What a region that is cut off does (docs/internals/coordination.md, "Fence").
 enum class Fence : uint8_t {
   kOperator,  // it works on; an operator decides
   kLease,     // it accepts writes only while it holds its lease
 };
 
-// Where the cluster's coordination store is (docs/coordination.md).
+// Where the cluster's coordination store is (docs/internals/coordination.md).
 struct CoordinationConfig {
   CoordinationKind kind = CoordinationKind::kNone;  // made before there was one
   // Embedded: one, "tcp://127.0.0.1:7100". etcd: of its members, "http://127.0.0.1:2379".
@@ -63,7 +63,8 @@ struct CoordinationConfig {
 std::string_view KindName(CoordinationKind kind);  // "none", "embedded", "etcd"
 std::string_view FenceName(Fence fence);           // "operator", "lease"
 
-// One of the processes that run a region, each with a full copy of its rows (docs/nodes.md).
+// One of the processes that run a region, each with a full copy of its rows
+// (docs/internals/nodes.md).
 struct NodeConfig {
   uint8_t number = 0;  // From 1. It names the node's directory.
   std::string zone;
@@ -85,7 +86,7 @@ struct RegionConfig {
   std::string gateway;      // "tcp://127.0.0.1:7101": clients
   std::string http;
   std::string api;        // "127.0.0.1:7103": clients, HTTP and WebSocket; empty: none
-  std::string directory;  // under the cluster's data; empty: as its name. docs/return.md
+  std::string directory;  // under the cluster's data; empty: as its name. docs/internals/return.md
   // Three per group, groups ascending; in a group the three slots.
   std::vector<ReplicaConfig> replicas = std::vector<ReplicaConfig>(3);
   // The addresses to listen on, if they differ from `gateway`, `http` and `api`, which others
@@ -168,7 +169,7 @@ struct ClusterConfig {
   // are set. Their streams still count, and so does their share of the account names.
   std::vector<RegionConfig> removed = {};
   std::string restored_from = {};  // The id of the cluster from whose backup this one was made.
-  bool overload_control = true;    // See docs/overload.md.
+  bool overload_control = true;    // See docs/internals/overload.md.
   uint32_t api_threads = 0;        // The threads of each HTTP frontend. 0 means half of the cores.
   // A node or daemon sizes its caches and write buffers to stay below this.
   uint64_t memory_bytes = uint64_t{2} << 30;

@@ -1,6 +1,6 @@
 // NameRules: which names people may be found by, and when two of them are the same one.
 //
-// Pure values. docs/names.md.
+// Pure values. docs/internals/names.md.
 #pragma once
 
 #include <cstdint>

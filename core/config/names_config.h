@@ -1,5 +1,5 @@
 // The table [names] of a cluster's configuration: which names can be claimed, and how
-// (docs/names.md).
+// (docs/internals/names.md).
 //
 // Part of config.h.
 #pragma once

@@ -1,5 +1,5 @@
 // Reads and writes the keys of cluster.toml that give a region nodes and size them.
-// See docs/configuration.md.
+// See docs/reference/configuration.md.
 #pragma once
 
 #include <string>

@@ -26,7 +26,8 @@ struct HandleOptions {
   std::chrono::milliseconds claim_lease = std::chrono::seconds(60);
 };
 
-// The format that adds edits, content types, deletion and the change feed. See docs/formats.md.
+// The format that adds edits, content types, deletion and the change feed. See
+// docs/reference/formats.md.
 inline constexpr uint32_t kChatFormat = 6;
 
 struct MessagingOptions {

@@ -111,7 +111,7 @@ std::string ExposureOf(const ClusterConfig& config, const ProcessInfo& process) 
   if (exposed == process.listens.end() || (!lacks_tls && !lacks_tokens)) return "";
   return fmt::format(
       "{} listens on {} without {}{}{}, so anybody who reaches it can read and change data; see "
-      "docs/security.md",
+      "docs/operate/security.md",
       process.Name(), *exposed, lacks_tls ? "requiring TLS" : "",
       lacks_tls && lacks_tokens ? " or " : "", lacks_tokens ? "authentication" : "");
 }

@@ -1,5 +1,5 @@
 // The keys of cluster.toml that turn on TLS and tokens, and that rotate the cluster's secret. See
-// docs/security.md.
+// docs/operate/security.md.
 #pragma once
 
 #include <cstdint>

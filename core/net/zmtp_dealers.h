@@ -2,7 +2,7 @@
 // itself: a region's connections to replicas.
 //
 // Not ZeroMQ's own: there each message passes an I/O thread, a wake-up each way, and that was a
-// large part of what a commit cost (docs/decisions.md).
+// large part of what a commit cost (docs/internals/decisions.md).
 //
 //   Down --(its time)--> [Resolving] --> Connecting --> Greeting --> Up; from each back to Down
 //

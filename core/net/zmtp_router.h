@@ -2,7 +2,7 @@
 // door for clients; and for a replica's few, who send much. They connect with ZeroMQ's library as
 // to any other.
 //
-// Not ZeroMQ's own: that one takes 28 to 84 KiB for an idle peer (docs/gateway.md), this one
+// Not ZeroMQ's own: that one takes 28 to 84 KiB for an idle peer (docs/build/gateway.md), this one
 // about half of one, and what it sends and receives needs no second thread.
 //
 // Invariants:

@@ -3,7 +3,7 @@
 //
 //   homeport://CLUSTER/REGION/ROLE/NAME[?bodies]
 //
-// REGION is "_" for a role that belongs to no region. See docs/security.md.
+// REGION is "_" for a role that belongs to no region. See docs/operate/security.md.
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 // the refusals among them. It never rewrites the file.
 //
 // A thread of its own writes and syncs the records, so Add never waits for the disk. If the file is
-// moved away, the next record starts a new one. Thread safe. See docs/formats.md.
+// moved away, the next record starts a new one. Thread safe. See docs/reference/formats.md.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // Bootstrap: a region's directory gets its store from another region, before its daemon serves
-// (docs/bootstrap.md).
+// (docs/internals/bootstrap.md).
 //
 //   asked --(all regions know this one)--> pulling a snapshot
 //         --(last page, flushed)--> installed --> over

@@ -1,6 +1,6 @@
 @0xb6c1f0d92e5a7843;
 # What a region that begins asks of the one whose snapshot it takes, behind the gateway's socket: two frames, the first of
-# them "snapshot"; answered by one. docs/bootstrap.md, docs/formats.md.
+# them "snapshot"; answered by one. docs/internals/bootstrap.md, docs/reference/formats.md.
 
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("homeport::router::wire");

@@ -1,4 +1,4 @@
-// Serves the files of a snapshot to a backup. See docs/backup.md.
+// Serves the files of a snapshot to a backup. See docs/operate/backup.md.
 #pragma once
 
 #include <string>

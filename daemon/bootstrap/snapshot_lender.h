@@ -1,5 +1,5 @@
 // SnapshotLender: lends snapshots of this region's store to regions that begin with one, on a
-// thread of its own (docs/bootstrap.md).
+// thread of its own (docs/internals/bootstrap.md).
 //
 //   none --(make)--> lent: a copy on the store's disk
 //        --(taken, or an hour without a question)--> gone

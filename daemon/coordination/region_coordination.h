@@ -2,8 +2,8 @@
 // that its incarnation is this region's and lives, and which writer epochs and ids it may give.
 //
 // Once, at its start. With the store away, or answering with whatever errors, a region starts all
-// the same, from the epochs that were reserved for it before. docs/coordination.md, "Writer
-// epochs".
+// the same, from the epochs that were reserved for it before. docs/internals/coordination.md,
+// "Writer epochs".
 #pragma once
 
 #include "core/config/config.h"

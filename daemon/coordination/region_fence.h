@@ -1,6 +1,6 @@
 // RegionFence: whether a region may accept writes. With `fence = operator` always; with `fence =
 // lease` while it holds its lease of the coordination store, and so never when it may be taken for
-// dead by others (docs/coordination.md, "Fence").
+// dead by others (docs/internals/coordination.md, "Fence").
 //
 // Used by the region's thread. Its time is core::BootNow: a machine that was suspended finds its
 // lease over.

@@ -1,5 +1,5 @@
 // RegionIds: numbers for a region's ids, reserved at the coordination store, so that a directory
-// that is put back from an old copy gives out none again (docs/names.md, "Ids").
+// that is put back from an old copy gives out none again (docs/internals/names.md, "Ids").
 //
 //   has a range --(half of it is given out)--> reserves the next, twice as long --> has that
 //                                                  \--(the store is away)--> goes on past its end

@@ -1,7 +1,7 @@
 // RegionTakeovers: a region's part in takeovers, towards the coordination store: what the store
 // says of them, what the region answers, and, where it is the heir, the steps of the attempt.
 //
-// Without a store there are no takeovers. Used by the region's thread. docs/takeover.md.
+// Without a store there are no takeovers. Used by the region's thread. docs/internals/failover.md.
 #pragma once
 
 #include <functional>

@@ -1,6 +1,6 @@
 // A restored cluster begins with a history of failovers, which its new coordination store must hold
 // before any region serves. Each region's directory therefore has a file SEED with the store's
-// first rows, and whichever region starts first writes them. See docs/backup.md.
+// first rows, and whichever region starts first writes them. See docs/operate/backup.md.
 #pragma once
 
 #include <atomic>

@@ -2,7 +2,7 @@
 //
 // A new region takes the same path: it is formatted, or bootstrapped, as a daemon's directory. Each
 // step can be repeated after a crash. The relay log moves along, and the node later copies it into
-// the relay streams. See docs/nodes.md.
+// the relay streams. See docs/internals/nodes.md.
 #pragma once
 
 #include "core/config/config.h"

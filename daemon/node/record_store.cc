@@ -57,7 +57,7 @@ Result<std::unique_ptr<RecordStore>> RecordStore::Open(core::Context& context,
                                                        core::Duration timeout) {
   if (region.nodes.empty()) {
     return Status::BadRequest(fmt::format(
-        "region {} is one daemon and has no nodes; docs/nodes.md says how to convert it",
+        "region {} is one daemon and has no nodes; docs/internals/nodes.md says how to convert it",
         region.name));
   }
   ASSIGN_OR_RETURN(auto client, coordination::OpenStore(context, config.cluster, region.store));

@@ -6,7 +6,8 @@
 //   others have entries of its streams that it lacks. It would write other entries in their places.
 //
 // Such a region gives out what it has and serves nobody (tail_host.h); it comes back as a new
-// incarnation. Of one replica's directory alone: quorum_queue/admitter.h. Pure. docs/return.md.
+// incarnation. Of one replica's directory alone: quorum_queue/admitter.h. Pure.
+// docs/internals/return.md.
 #pragma once
 
 #include <string>

@@ -4,8 +4,8 @@
 // Besides, whether there are users whom they must know (strangers.h).
 //
 // To know too few replicas, or some that are gone, makes a reader wait, and never miss anything:
-// any replica gives committed entries only. docs/quorum_queue.md, "Readers and groups". Used by the
-// region's thread.
+// any replica gives committed entries only. docs/internals/quorum_queue.md, "Readers and groups".
+// Used by the region's thread.
 #pragma once
 
 #include <map>

@@ -1,7 +1,7 @@
 // RegionGroups: what a region's daemon tells of the groups of its own queue and their replicas, and
 // when its writers are to take their streams over because the groups have changed.
 //
-// Used by the region's thread. docs/quorum_queue.md, "Groups of a running region".
+// Used by the region's thread. docs/internals/quorum_queue.md, "Groups of a running region".
 #pragma once
 
 #include <optional>

@@ -3,7 +3,7 @@
 // its first word where the configuration does (neighbours.h).
 //
 // Like its sockets it may lose messages and never blocks: machines ask again. Used by the region's
-// thread. docs/quorum_queue.md, "Readers and groups".
+// thread. docs/internals/quorum_queue.md, "Readers and groups".
 #pragma once
 
 #include <cstdint>

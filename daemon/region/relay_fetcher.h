@@ -1,5 +1,5 @@
 // RelayFetcher: asks gateways of other regions for entries of their relay logs, which a takeover
-// needs (docs/takeover.md). With the cluster's secret, as operators give orders.
+// needs (docs/internals/failover.md). With the cluster's secret, as operators give orders.
 //
 // Each question is answered once: with nothing when that region has no such entry, or says nothing
 // in time. Connects to a region when it is first asked. Used by the region's thread.

@@ -3,7 +3,7 @@
 //
 // Admits the region's replicas, takes its streams over as their writer, so that all that was ever
 // acknowledged is committed and can be read, and stays. 2 of 3 replicas of each group are enough.
-// docs/return.md.
+// docs/internals/return.md.
 #pragma once
 
 #include <atomic>

@@ -1,5 +1,5 @@
 // What a dead region's daemon does about a stream that it has trimmed beyond the cut: it appends
-// what its store has of those entries (core/messaging/restate.h). docs/return.md.
+// what its store has of those entries (core/messaging/restate.h). docs/internals/return.md.
 #pragma once
 
 #include <atomic>

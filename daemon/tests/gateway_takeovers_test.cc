@@ -1,5 +1,5 @@
 // What gateways answer once a region is dead: who is served where, and what clients are told.
-// docs/takeover.md.
+// docs/internals/failover.md.
 #include "core/messaging/entries/takeovers.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/operations.h"

@@ -1,5 +1,5 @@
 // A region with `fence = lease`: real files, sockets and time, and a coordination store in a
-// process of its own that is stopped and killed. docs/coordination.md, "Fence".
+// process of its own that is stopped and killed. docs/internals/coordination.md, "Fence".
 #include "daemon/coordination/region_fence.h"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // A whole takeover by real sockets: the coordination store, and two regions' parts towards it. The
-// regions themselves are this test. docs/takeover.md.
+// regions themselves are this test. docs/internals/failover.md.
 #include "daemon/coordination/region_takeovers.h"
 
 #include <gtest/gtest.h>

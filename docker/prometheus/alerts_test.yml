@@ -19,14 +19,14 @@ tests:
           - exp_labels: {region: sh, stream: "hk/0"}
             exp_annotations:
               runbook_url:
-                file:///usr/share/doc/homeport/docs/operations.md#a-region-needs-a-bootstrap
+                file:///usr/share/doc/homeport/docs/operate/operations.md#a-region-needs-a-bootstrap
               summary: >-
                 Region sh cannot replay stream hk/0 and must be rebuilt.
               description: >-
                 Leave the region running and keep its directories. Fail it over, rejoin it and fail
                 it back. The stream's home region has trimmed entries that this region lacks,
                 probably because this region was down or cut off past the retention limit. See
-                docs/operations.md#a-region-needs-a-bootstrap.
+                docs/operate/operations.md#a-region-needs-a-bootstrap.
       - {alertname: RegionNeedsBootstrap, eval_time: 3m, exp_alerts: []}
 
   - name: EntryHeldNowhereSeenByReader
@@ -42,14 +42,14 @@ tests:
           - exp_labels: {region: sh, stream: "hk/0"}
             exp_annotations:
               runbook_url:
-                file:///usr/share/doc/homeport/docs/operations.md#an-entry-is-on-no-replica
+                file:///usr/share/doc/homeport/docs/operate/operations.md#an-entry-is-on-no-replica
               summary: >-
                 Region sh cannot find a committed entry of stream hk/0 on any replica.
               description: >-
                 Start every replica of the region that wrote the stream. If the alert continues,
                 keep all directories: two disks have lost the same entry. A region that lacks the
                 entry stops replaying the stream and must be rebuilt. See
-                docs/operations.md#an-entry-is-on-no-replica.
+                docs/operate/operations.md#an-entry-is-on-no-replica.
       - {alertname: EntryHeldNowhereSeenByReader, eval_time: 3m, exp_alerts: []}
 
   - name: EntryHeldNowhere
@@ -65,13 +65,14 @@ tests:
           - exp_labels: {region: sh}
             exp_annotations:
               runbook_url:
-                file:///usr/share/doc/homeport/docs/operations.md#an-entry-is-on-no-replica
+                file:///usr/share/doc/homeport/docs/operate/operations.md#an-entry-is-on-no-replica
               summary: >-
                 Region sh has committed entries that no replica holds (count: 3).
               description: >-
                 Start every replica of the region. If the alert continues, keep all directories: two
                 disks have lost the same entries. Another region that lacks them stops replaying
-                their streams and must be rebuilt. See docs/operations.md#an-entry-is-on-no-replica.
+                their streams and must be rebuilt. See
+                docs/operate/operations.md#an-entry-is-on-no-replica.
       - {alertname: EntryHeldNowhere, eval_time: 3m, exp_alerts: []}
 
   - name: NoQuorum
@@ -88,14 +89,15 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: no_quorum}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-replica-is-down
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operate/operations.md#a-replica-is-down
               summary: >-
                 Region sh cannot commit writes, because fewer than two of three replicas confirm
                 them.
               description: >-
                 Run `homeport status`, and start the replicas that it names. They are probably down
                 or unreachable. No acknowledged write is lost. See
-                docs/operations.md#a-replica-is-down.
+                docs/operate/operations.md#a-replica-is-down.
       - {alertname: NoQuorum, eval_time: 3m, exp_alerts: []}
 
   - name: ReplicasFull
@@ -112,14 +114,14 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: replicas_full}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-disk-is-full
+              runbook_url: file:///usr/share/doc/homeport/docs/operate/operations.md#a-disk-is-full
               summary: >-
                 Region sh refuses writes, because its replicas' disks are full or nearly full.
               description: >-
                 Free or add space on those disks; the region then resumes by itself. In a region
                 with nodes, also start any node that is down, because it holds back trimming. Such a
                 region already refuses writes when less than a fifth of the space is free. See
-                docs/operations.md#a-disk-is-full.
+                docs/operate/operations.md#a-disk-is-full.
       - {alertname: ReplicasFull, eval_time: 3m, exp_alerts: []}
 
   - name: StoreFailing
@@ -136,13 +138,15 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: store_failing}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#the-row-store-fails
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operate/operations.md#the-row-store-fails
               summary: >-
                 Region sh cannot write to its row store.
               description: >-
                 Read the error in `homeport status`. Then free space, raise the quota or the
                 open-file limit, or repair the disk, which is probably full or failing. If the
-                process has exited, start it again. See docs/operations.md#the-row-store-fails.
+                process has exited, start it again. See
+                docs/operate/operations.md#the-row-store-fails.
       - {alertname: StoreFailing, eval_time: 3m, exp_alerts: []}
 
   - name: RelayLogFull
@@ -159,13 +163,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: relay_log_full}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-disk-is-full
+              runbook_url: file:///usr/share/doc/homeport/docs/operate/operations.md#a-disk-is-full
               summary: >-
                 Region sh cannot apply other regions' writes, because the disk of its relay log is
                 full.
               description: >-
                 Free space on that disk. The region then resumes by itself, and nothing is lost. See
-                docs/operations.md#a-disk-is-full.
+                docs/operate/operations.md#a-disk-is-full.
       - {alertname: RelayLogFull, eval_time: 3m, exp_alerts: []}
 
   - name: LeaseLost
@@ -182,7 +186,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: lease_lost}
             exp_annotations:
-              runbook_url: "file:///usr/share/doc/homeport/docs/operations.md\
+              runbook_url: "file:///usr/share/doc/homeport/docs/operate/operations.md\
                 #the-coordination-store-is-unreachable"
               summary: >-
                 Region sh refuses all writes, because it does not hold its lease.
@@ -190,7 +194,7 @@ tests:
                 Run `homeport coordination status`, and restore the coordination store or the
                 network path to it. The region probably cannot reach that store to renew its lease,
                 and recovers by itself when it can. Never restore the coordination store from a
-                backup. See docs/operations.md#the-coordination-store-is-unreachable.
+                backup. See docs/operate/operations.md#the-coordination-store-is-unreachable.
       - {alertname: LeaseLost, eval_time: 3m, exp_alerts: []}
 
   - name: LoopStuck
@@ -207,13 +211,14 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: loop_stuck}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-daemon-is-stuck
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operate/operations.md#a-daemon-is-stuck
               summary: >-
                 A daemon or node of region sh serves no requests, because its event loop is blocked.
               description: >-
                 Check its machine for a disk that hangs and for a lack of memory or CPU. If the
                 event loop does not resume, kill the process and start it again. It does not exit by
-                itself. See docs/operations.md#a-daemon-is-stuck.
+                itself. See docs/operate/operations.md#a-daemon-is-stuck.
       - {alertname: LoopStuck, eval_time: 3m, exp_alerts: []}
 
   - name: ClockFault
@@ -230,14 +235,15 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: clock}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-clock-is-wrong
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operate/operations.md#a-clock-is-wrong
               summary: >-
                 Region sh has detected a wall clock that jumped or is ahead of its own.
               description: >-
                 Read the detail in `homeport status`, and correct the clock that is wrong. No
                 restart is needed, and the alert ends within an hour. The region keeps serving, but
                 delays the deletion of old data. If the region was down for more than a day, this
-                alert needs no action. See docs/operations.md#a-clock-is-wrong.
+                alert needs no action. See docs/operate/operations.md#a-clock-is-wrong.
       - {alertname: ClockFault, eval_time: 3m, exp_alerts: []}
 
   - name: NoAnswer
@@ -252,13 +258,14 @@ tests:
         exp_alerts:
           - exp_labels: {job: replica, region: sh, instance: "sh-1:7111"}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#when-something-fails
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operate/operations.md#when-something-fails
               summary: >-
                 Prometheus cannot scrape sh-1:7111 (job replica, region sh).
               description: >-
                 Run `homeport status`, and start the process if it is down. If it is running, check
                 the network and the address and TLS settings that Prometheus uses for it. See
-                docs/operations.md#when-something-fails.
+                docs/operate/operations.md#when-something-fails.
       - {alertname: NoAnswer, eval_time: 3m, exp_alerts: []}
 
   - name: RegionNotReady
@@ -273,13 +280,14 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#when-something-fails
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operate/operations.md#when-something-fails
               summary: >-
                 Region sh is not ready to serve all its users.
               description: >-
                 Read `/readyz` of the daemon or node, which gives the reason. For example, a shard
                 may be waiting for its replicas after a start. See
-                docs/operations.md#when-something-fails.
+                docs/operate/operations.md#when-something-fails.
       - {alertname: RegionNotReady, eval_time: 3m, exp_alerts: []}
 
   - name: NoWrites
@@ -294,12 +302,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/monitoring.md#problems
+              runbook_url: file:///usr/share/doc/homeport/docs/operate/monitoring.md#problems
               summary: >-
                 Region sh cannot commit or apply writes.
               description: >-
                 Run `homeport status`, which names the cause: replicas that are down, a full or
-                failing disk, a lost lease or a blocked event loop. See docs/monitoring.md#problems.
+                failing disk, a lost lease or a blocked event loop. See
+                docs/operate/monitoring.md#problems.
       - {alertname: NoWrites, eval_time: 3m, exp_alerts: []}
 
   - name: RegionBehind
@@ -314,14 +323,15 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, from: hk}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-region-is-cut-off
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operate/operations.md#a-region-is-cut-off
               summary: >-
                 Replication from region hk to region sh lags by 31 s.
               description: >-
                 Run `homeport status`. Start region hk if it is down, or repair the network between
                 the two regions, which is probably cut or slow. Region sh then catches up by itself,
                 provided that it has not passed the retention limit. See
-                docs/operations.md#a-region-is-cut-off.
+                docs/operate/operations.md#a-region-is-cut-off.
       - {alertname: RegionBehind, eval_time: 3m, exp_alerts: []}
 
   - name: RegionAway
@@ -337,14 +347,14 @@ tests:
           - exp_labels: {region: sh, from: hk}
             exp_annotations:
               runbook_url:
-                file:///usr/share/doc/homeport/docs/operations.md#a-region-needs-a-bootstrap
+                file:///usr/share/doc/homeport/docs/operate/operations.md#a-region-needs-a-bootstrap
               summary: >-
                 Region sh no longer retains entries for region hk, which is past the retention
                 limit.
               description: >-
                 Bring region hk back at once. It has probably been down or cut off for too long. It
                 may still find all the entries that it needs; if not, it must be rebuilt. See
-                docs/operations.md#a-region-needs-a-bootstrap.
+                docs/operate/operations.md#a-region-needs-a-bootstrap.
       - {alertname: RegionAway, eval_time: 3m, exp_alerts: []}
 
   - name: NodeDown
@@ -361,14 +371,15 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, node: "2", instance: "10.77.1.11:7101"}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/zones.md#a-node-or-a-zone-is-down
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operate/zones.md#a-node-or-a-zone-is-down
               summary: >-
                 The node at 10.77.1.11:7101 receives no heartbeats from node 2 of region sh.
               description: >-
                 Run `homeport node list sh` to check that the other nodes serve all shards. Then
                 start node 2 or repair its network: the node or its zone is probably down or cut
                 off. Stop nothing in another zone until `homeport zone check` passes for that zone.
-                See docs/zones.md#a-node-or-a-zone-is-down.
+                See docs/operate/zones.md#a-node-or-a-zone-is-down.
       - {alertname: NodeDown, eval_time: 3m, exp_alerts: []}
 
   - name: NodeBehind
@@ -385,13 +396,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, node: "2"}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/zones.md#a-node-is-behind
+              runbook_url: file:///usr/share/doc/homeport/docs/operate/zones.md#a-node-is-behind
               summary: >-
                 Node 2 of region sh has not yet applied 10001 committed entries.
               description: >-
                 Check the node's machine for a slow disk or a lack of CPU. If the node is the
                 primary of some shards, drain it until it has caught up. See
-                docs/zones.md#a-node-is-behind.
+                docs/operate/zones.md#a-node-is-behind.
       - {alertname: NodeBehind, eval_time: 3m, exp_alerts: []}
 
   - name: RegionalStoreDown
@@ -409,14 +420,15 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, cause: regional_store, instance: "10.77.1.11:7101"}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/zones.md#the-regional-store-is-down
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operate/zones.md#the-regional-store-is-down
               summary: >-
                 The node at 10.77.1.11:7101 cannot use the regional store of region sh.
               description: >-
                 Start the store's etcd members until a majority is up, or repair the network path to
                 them. Never restore etcd from a backup. Do not restart any node or replica until the
                 nodes log `regional_store_ok`. The region keeps serving meanwhile. See
-                docs/zones.md#the-regional-store-is-down.
+                docs/operate/zones.md#the-regional-store-is-down.
       - {alertname: RegionalStoreDown, eval_time: 3m, exp_alerts: []}
 
   - name: ReplicaFull
@@ -431,13 +443,13 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh, replica: "2"}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-disk-is-full
+              runbook_url: file:///usr/share/doc/homeport/docs/operate/operations.md#a-disk-is-full
               summary: >-
                 Replica 2 of region sh refuses entries, because its disk is full.
               description: >-
                 Free space on that disk; the replica then resumes by itself. Clients do not notice
                 one full replica, but a replica group with two full replicas cannot commit. See
-                docs/operations.md#a-disk-is-full.
+                docs/operate/operations.md#a-disk-is-full.
       - {alertname: ReplicaFull, eval_time: 3m, exp_alerts: []}
 
   - name: ReplicaWaits
@@ -452,7 +464,7 @@ tests:
         exp_alerts:
           - exp_labels: {region: sh}
             exp_annotations:
-              runbook_url: "file:///usr/share/doc/homeport/docs/operations.md\
+              runbook_url: "file:///usr/share/doc/homeport/docs/operate/operations.md\
                 #a-directory-was-restored-from-a-backup"
               summary: >-
                 Region sh has replicas that respond but are not admitted (count: 2).
@@ -461,7 +473,7 @@ tests:
                 waiting replica takes no part in commits. If its directory was restored from a
                 backup, it is refilled from the other two automatically. If the daemon logs
                 `lives_are_older`, put the daemon's most recent directory back. See
-                docs/operations.md#a-directory-was-restored-from-a-backup.
+                docs/operate/operations.md#a-directory-was-restored-from-a-backup.
       - {alertname: ReplicaWaits, eval_time: 3m, exp_alerts: []}
 
   - name: SheddingLoad
@@ -486,8 +498,9 @@ tests:
                 Pause imports and other batch jobs, and run `homeport status` to find lost capacity.
                 If the load lasts, move users to another region. Do not restart the region or fail
                 it over, because it is serving what it can. See
-                docs/operations.md#a-region-is-overloaded.
-              runbook_url: file:///usr/share/doc/homeport/docs/operations.md#a-region-is-overloaded
+                docs/operate/operations.md#a-region-is-overloaded.
+              runbook_url:
+                file:///usr/share/doc/homeport/docs/operate/operations.md#a-region-is-overloaded
       - {alertname: SheddingLoad, eval_time: 19m, exp_alerts: []}
 
   - name: HomeportCertificateExpiresSoon
@@ -506,15 +519,15 @@ tests:
         exp_alerts:
           - exp_labels: {certificate: process, instance: "10.77.1.11:7101"}
             exp_annotations:
-              runbook_url:
-                file:///usr/share/doc/homeport/docs/security_runbooks.md#renewing-certificates
+              runbook_url: "file:///usr/share/doc/homeport/docs/operate/security_runbooks.md\
+                #renewing-certificates"
               summary: >-
                 The `process` certificate of 10.77.1.11:7101 has less than 14 days of validity left.
               description: >-
                 For a `process` certificate, run `homeport cert renew` and copy the new files to the
                 servers. For `ca`, rotate the CA. For `api`, get a new certificate from its issuer.
                 TLS connections cannot be opened with an expired certificate. See
-                docs/security_runbooks.md#renewing-certificates.
+                docs/operate/security_runbooks.md#renewing-certificates.
       - {alertname: HomeportCertificateExpiresSoon, eval_time: 3m, exp_alerts: []}
 
   - name: HomeportTlsFilesInvalid
@@ -529,15 +542,15 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "10.77.1.11:7101"}
             exp_annotations:
-              runbook_url:
-                file:///usr/share/doc/homeport/docs/security_runbooks.md#renewing-certificates
+              runbook_url: "file:///usr/share/doc/homeport/docs/operate/security_runbooks.md\
+                #renewing-certificates"
               summary: >-
                 The process at 10.77.1.11:7101 cannot use its new TLS files.
               description: >-
                 Read the reason in the log event `tls_not_reloaded`, and correct the file. For
                 example, a certificate may have been copied without its key. Do not restart the
                 process first: it runs on its old files, and cannot start with the new ones. See
-                docs/security_runbooks.md#renewing-certificates.
+                docs/operate/security_runbooks.md#renewing-certificates.
       - {alertname: HomeportTlsFilesInvalid, eval_time: 3m, exp_alerts: []}
 
   - name: HomeportTokenKeysStale
@@ -552,15 +565,15 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "10.77.1.11:7101"}
             exp_annotations:
-              runbook_url:
-                file:///usr/share/doc/homeport/docs/security_runbooks.md#rotating-the-token-keys
+              runbook_url: "file:///usr/share/doc/homeport/docs/operate/security_runbooks.md\
+                #rotating-the-token-keys"
               summary: >-
                 The process at 10.77.1.11:7101 cannot update the keys that verify tokens.
               description: >-
                 Read the reason in the log event `token_keys_not_updated`, and correct the `keys`
                 file or restore access to `jwks_url`. Do not rotate the keys until this alert has
                 ended, because the process still uses the old ones. See
-                docs/security_runbooks.md#rotating-the-token-keys.
+                docs/operate/security_runbooks.md#rotating-the-token-keys.
       - {alertname: HomeportTokenKeysStale, eval_time: 3m, exp_alerts: []}
 
   - name: HomeportAuditRecordsLost
@@ -576,11 +589,11 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "10.77.1.11:7101"}
             exp_annotations:
-              runbook_url: file:///usr/share/doc/homeport/docs/security.md#the-audit-log
+              runbook_url: file:///usr/share/doc/homeport/docs/operate/security.md#the-audit-log
               summary: >-
                 The process at 10.77.1.11:7101 has dropped audit records in the last 15 minutes.
               description: >-
                 Read the reason in the log event `audit_not_written`, and free space or repair the
                 disk of the audit log. That disk is probably full or failing. See
-                docs/security.md#the-audit-log.
+                docs/operate/security.md#the-audit-log.
       - {alertname: HomeportAuditRecordsLost, eval_time: 16m, exp_alerts: []}

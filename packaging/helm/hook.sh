@@ -1,5 +1,5 @@
 #!/bin/sh
-# The hook for homeport commands whose hosts are pods of the chart. See docs/kubernetes.md.
+# The hook for homeport commands whose hosts are pods of the chart. See docs/operate/kubernetes.md.
 #
 #   hook.sh deliver   stores the bundle on the standard input in the pod's Secret
 #   hook.sh restart   deletes the pod, and waits until the node of the new pod responds

@@ -2,7 +2,8 @@
 // region whose daemon is one process at a time (the directory's lock sees to that).
 //
 // Where there is a coordination store, numbers come from blocks that it reserved for this file
-// (docs/coordination.md, "Writer epochs"): then a file put back from an old copy, or a second one,
+// (docs/internals/coordination.md, "Writer epochs"): then a file put back from an old copy, or a
+// second one,
 // gives no number again once it has asked the store at a start. kUnavailable when the block is used
 // up.
 #pragma once

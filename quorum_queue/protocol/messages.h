@@ -1,7 +1,7 @@
 // Messages of the quorum queue: what writers, readers and replicas say to one another.
 //
 // Plain structs for the protocol machines; quorum_queue/codec.h turns them into frames (Cap'n
-// Proto, quorum_queue/queue.capnp). Design section 3; docs/quorum_queue.md.
+// Proto, quorum_queue/queue.capnp). Design section 3; docs/internals/quorum_queue.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 @0xd1c7e0b5a4f3a6e1;
-# Wire and log formats of the quorum queue. docs/formats.md.
+# Wire and log formats of the quorum queue. docs/reference/formats.md.
 #
 # A wire message is one frame with a Frame, and one more frame per run with that run's payloads, back to back
 # (zstd-compressed where the run says so). A log record is a LogRecord and at most one body.
@@ -220,7 +220,7 @@ struct Grants {
   incarnation @1 :UInt16;
   counter @2 :UInt64;
   groups @3 :List(GrantGroup);
-  checksum @4 :UInt64;         # XXH3-64 of the fields above, as docs/formats.md says
+  checksum @4 :UInt64;         # XXH3-64 of the fields above, as docs/reference/formats.md says
   lastGroup @5 :UInt32;        # highest id ever given
   reservedThrough @6 :UInt64;  # of the counter, by the coordination store; 0: it is this record's own
 }
@@ -236,5 +236,5 @@ struct Lives {
   version @0 :UInt16;
   incarnation @1 :UInt16;
   disks @2 :List(DiskLife);
-  checksum @3 :UInt64;         # XXH3-64 of the fields above, as docs/formats.md says
+  checksum @3 :UInt64;         # XXH3-64 of the fields above, as docs/reference/formats.md says
 }

@@ -17,7 +17,7 @@
 //  (3) at most one replica of a group is told to give up its directory, and only when the other two
 //      take part
 //
-// Not thread safe. docs/queue_repair.md.
+// Not thread safe. docs/internals/queue_repair.md.
 #pragma once
 
 #include <memory>

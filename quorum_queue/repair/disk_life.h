@@ -1,7 +1,7 @@
 // DiskLife: what a region remembers of a replica's disk, so that a directory that was put back from
 // an old copy of itself is recognised when a process starts on it.
 //
-// Pure. docs/queue_repair.md.
+// Pure. docs/internals/queue_repair.md.
 #pragma once
 
 #include "quorum_queue/protocol/messages.h"

@@ -19,7 +19,8 @@
 //  (3) the groups that a removal is judged by are those it removes from (GrantStore::RemoveGroup)
 //
 // Places: a slot's group is the group's id; kNewcomers for those of an order. What is found stays
-// true (docs/quorum_queue.md, "The grant record"), so it may be gathered stream after stream, and
+// true (docs/internals/quorum_queue.md, "The grant record"), so it may be gathered stream after
+// stream, and
 // it may die at any moment: a draining group stands in the record, an order is given again. Not
 // thread safe.
 #pragma once

@@ -17,8 +17,8 @@
 //  (2) only the grant's disks count, and both others must answer for every page of every stream
 //  (3) Restored goes out after every entry of every page was stored
 //
-// Why it may be done page by page, at different moments: docs/queue_repair.md, "Replacing a lost
-// disk". Not thread safe. Design section 3.
+// Why it may be done page by page, at different moments: docs/internals/queue_repair.md, "Replacing
+// a lost disk". Not thread safe. Design section 3.
 #pragma once
 
 #include <memory>

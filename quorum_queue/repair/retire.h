@@ -1,7 +1,8 @@
 // WhyNotRetire: whether a draining group may be removed from the grant record, by what the others
 // show.
 //
-// Pure. docs/quorum_queue.md, "Retiring a group", says why this is enough, and why nothing less is.
+// Pure. docs/internals/quorum_queue.md, "Retiring a group", says why this is enough, and why
+// nothing less is.
 #pragma once
 
 #include <map>

@@ -39,7 +39,8 @@ struct ReplicaOptions {
   DiskId disk;
   // Its disk replaces a lost one and has not got everything yet: it takes no part until Restored.
   bool recovering = false;
-  // Whether it takes part only once the region's keeper has admitted it (docs/queue_repair.md).
+  // Whether it takes part only once the region's keeper has admitted it
+  // (docs/internals/queue_repair.md).
   // Without, a directory that was put back from an old copy is not recognised.
   bool needs_admission = false;
   Life life = {};      // of the process before, as its IDENTITY says

@@ -1,5 +1,5 @@
-// Decides which requests a replica takes from the holder of a certificate. docs/security.md has the
-// table. Pure.
+// Decides which requests a replica takes from the holder of a certificate. docs/operate/security.md
+// has the table. Pure.
 #pragma once
 
 #include <string>

@@ -2,7 +2,7 @@
 //
 // A directory of segment files of equal size, written ahead (so that an append overwrites and
 // fdatasync need not touch the file's metadata) and reused once released. Format: segment_log.cc,
-// docs/formats.md.
+// docs/reference/formats.md.
 //
 // Append buffers; Sync writes what is buffered and calls fdatasync once. A failed write or
 // fdatasync is never retried: Sync ends the process (design section 3), because the state of the

@@ -5,7 +5,7 @@
 // itself if the shard has no healthy primary and another node agrees, or if it ranks before the
 // current primary.
 //
-// It does no I/O and reads no clock. Not thread safe. See docs/nodes.md.
+// It does no I/O and reads no clock. Not thread safe. See docs/internals/nodes.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
 @0xe45b4d8fb31901e9;
-# A region's row in its regional store, and the heartbeats of its nodes. See docs/formats.md.
+# A region's row in its regional store, and the heartbeats of its nodes. See
+# docs/reference/formats.md.
 
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("homeport::replicator::wire");

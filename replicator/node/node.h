@@ -14,7 +14,7 @@
 //  (4) ConfirmedRound(shard) is a round at whose beginning no later primary had been promoted.
 //
 // It does no I/O except through the Store, and reads no clock. The caller feeds it events and
-// carries out its output, as for a Region. Not thread safe. See docs/nodes.md.
+// carries out its output, as for a Region. Not thread safe. See docs/internals/nodes.md.
 #pragma once
 
 #include <cstdint>

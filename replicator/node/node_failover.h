@@ -5,7 +5,7 @@
 // leader reports the region's positions once every relay stream is frozen, and confirms once the
 // cuts are applied. Nothing needs a flush, because all of it is committed in the relay streams.
 //
-// It does no I/O and reads no clock. Not thread safe. See docs/nodes.md.
+// It does no I/O and reads no clock. Not thread safe. See docs/internals/nodes.md.
 #pragma once
 
 #include <memory>

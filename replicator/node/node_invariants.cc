@@ -1,4 +1,5 @@
-// The invariants of docs/nodes.md, as far as one node can check them. A planted bug is exempt from
+// The invariants of docs/internals/nodes.md, as far as one node can check them. A planted bug is
+// exempt from
 // the check that it breaks, because it must show that the simulator's own checkers find it.
 #include "core/check.h"
 #include "core/planted.h"

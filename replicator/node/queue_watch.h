@@ -6,7 +6,7 @@
 //
 // Invariant: a response counts for a round only if its request was sent in that round or later.
 //
-// It does no I/O and reads no clock. Not thread safe. See docs/nodes.md.
+// It does no I/O and reads no clock. Not thread safe. See docs/internals/nodes.md.
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 //
 // Every change is a compare-and-set of the whole row and raises `version`. Nodes also pass the
 // record on in their heartbeats, so they agree on it while the store is down. The functions here
-// are the allowed changes. They do no I/O. See docs/nodes.md.
+// are the allowed changes. They do no I/O. See docs/internals/nodes.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 @0xc804b4ccd7b68b48;
-# The records of a relay stream, and the row that indexes it. See docs/formats.md.
+# The records of a relay stream, and the row that indexes it. See docs/reference/formats.md.
 
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("homeport::replicator::wire");

@@ -1,4 +1,4 @@
-// The records of a relay stream and their encoding. See docs/nodes.md.
+// The records of a relay stream and their encoding. See docs/internals/nodes.md.
 #pragma once
 
 #include <cstdint>

@@ -10,7 +10,8 @@
 //      Open entry before it appends.
 //  (3) After a view that gives up a region, that region's entries are appended only up to the cuts.
 //
-// It does no I/O except through the Store, and reads no clock. Not thread safe. See docs/nodes.md.
+// It does no I/O except through the Store, and reads no clock. Not thread safe. See
+// docs/internals/nodes.md.
 #pragma once
 
 #include <cstdint>

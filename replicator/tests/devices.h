@@ -124,7 +124,8 @@ class Devices {
   }
 
   // Without what it had got from a region that died with it, and whose sender got no answer and
-  // sent it again: it has that under both ids (docs/return.md, "What a device had already").
+  // sent it again: it has that under both ids (docs/internals/return.md, "What a device had
+  // already").
   static std::vector<core::SyncMessage> WithoutRetried(std::vector<core::SyncMessage> received,
                                                        const std::set<core::MessageId>& in_inbox) {
     std::set<std::string> kept;

@@ -1,5 +1,5 @@
 // Namers: people of a World who all want the same few names, claim, release and look them up, and
-// what must have come of it when everything is at rest (docs/names.md, "Invariants").
+// what must have come of it when everything is at rest (docs/internals/names.md, "Invariants").
 //
 // What they were told of a name is linearizable, whoever died and came back. If a takeover may have
 // forgotten something that they did with it, that holds up to the first takeover, and again once

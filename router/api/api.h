@@ -1,5 +1,5 @@
 // Api: the HTTP and JSON face of a gateway: what is asked becomes a request of wire.h, what is
-// answered becomes JSON. docs/gateway.md, docs/openapi.yaml.
+// answered becomes JSON. docs/build/gateway.md, docs/openapi.yaml.
 //
 // Every route is one row of a table (api.cc), and one function that reads its arguments.
 //

@@ -1,5 +1,5 @@
 // Forwarder: takes what a front asks to the gateway that serves it: that of its own region first,
-// and after MOVED that of the home. docs/gateway.md, "At another region".
+// and after MOVED that of the home. docs/build/gateway.md, "At another region".
 //
 //   Ask --> asked here --(MOVED)--> waits for the home's hello --> asked there --> answered
 //                                     \--(silent)--> MOVED           |--(MOVED)--> as before

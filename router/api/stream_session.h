@@ -1,4 +1,5 @@
-// StreamSession: one WebSocket: requests by name, and news of one user's device. docs/gateway.md.
+// StreamSession: one WebSocket: requests by name, and news of one user's device.
+// docs/build/gateway.md.
 //
 //   none --subscribe--> waiting --(news)--> told --(sync answered whole, here)--> waiting
 //                        |  ^                \--subscribe-----------------------> waiting

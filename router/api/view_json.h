@@ -11,7 +11,8 @@
 
 namespace homeport::router {
 
-// Adds what only a group has (owner, title, closed), or only a user (profile). docs/cli.md.
+// Adds what only a group has (owner, title, closed), or only a user (profile).
+// docs/reference/cli.md.
 inline void PutAccountDetails(core::Json* json, const AccountView& account) {
   if (account.kind == core::AccountKind::kGroup) {
     (*json)["owner"] = nullptr;
@@ -92,7 +93,7 @@ inline core::Json ConversationJson(const ConversationView& view) {
   return json;
 }
 
-// What is known of a name in the whole cluster (docs/names.md).
+// What is known of a name in the whole cluster (docs/internals/names.md).
 inline core::Json HandleJson(const core::Handle& handle) {
   using core::HandleState;
   core::Json json = {{"name", handle.spelled}, {"state", core::StateName(handle.state)}};

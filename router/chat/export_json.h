@@ -1,4 +1,4 @@
-// Renders the rows of a user's export. docs/deletion.md lists the tables.
+// Renders the rows of a user's export. docs/build/deletion.md lists the tables.
 #pragma once
 
 #include "core/messaging/views/export.h"

@@ -2,7 +2,7 @@
 //
 // A write that involves two accounts travels between their homes as an intent. Every store has the
 // intents that are not consumed yet, and each consumer's cursor, so waiting needs no messages. See
-// "Reading your own writes" in docs/conversations.md.
+// "Reading your own writes" in docs/build/conversations.md.
 //
 // It does no I/O and reads no clock. Not thread safe.
 #pragma once

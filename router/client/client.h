@@ -102,8 +102,8 @@ class Client {
   virtual Result<SyncResult> Sync(Uin user, const std::string& snapshot, core::SyncLimits limits,
                                   core::Duration wait, core::DeviceNumber device = {}) = 0;
 
-  // One page of what changed of the user's records in a team's table (docs/extending.md). As Sync,
-  // with a snapshot of its own; PutRecord and DeleteRecord go by Change.
+  // One page of what changed of the user's records in a team's table (docs/build/extending.md). As
+  // Sync, with a snapshot of its own; PutRecord and DeleteRecord go by Change.
   virtual Result<core::RecordsPage> SyncRecords(Uin user, const std::string& table,
                                                 const std::string& snapshot,
                                                 core::SyncLimits limits, core::Duration wait) = 0;
@@ -118,7 +118,7 @@ class Client {
   // test-and-set-write: kRefused when the record has another version; read it, and decide again.
   virtual Result<RecordWritten> WriteRecord(const core::ChangeCommand& command) = 0;
 
-  // ---- names that are unique in the whole cluster (docs/names.md)
+  // ---- names that are unique in the whole cluster (docs/internals/names.md)
   // For a user or group. True: changed; false: it was its own already. kTaken, with the owner;
   // kUnavailable when another one was claiming it all the time. After that, and after kNoQuorum,
   // claim it again: either it comes true or nothing is left of it. To release one:
@@ -161,14 +161,15 @@ class Client {
                                                  const std::array<std::string, 3>& endpoints) = 0;
   // It takes no entries any more, and is retired when it is not needed.
   virtual Result<GroupOrderResult> DrainQueueGroup(const std::string& region, uint32_t group) = 0;
-  // ---- operators' orders and their journal, at the gateway of one region (docs/mastership.md)
+  // ---- operators' orders and their journal, at the gateway of one region
+  // (docs/internals/mastership.md)
   virtual Result<bool> OrderRegion(const std::string& at, const core::RegionState& order) = 0;
   virtual Result<uint64_t> WriteJournal(const std::string& at,
                                         const core::JournalRecord& record) = 0;  // its number
   // Of all regions, as far as this one knows; by number.
   virtual Result<std::vector<core::JournalRecord>> JournalOf(const std::string& at) = 0;
 
-  // Likewise: rows that a dead region had changed, too (docs/return.md).
+  // Likewise: rows that a dead region had changed, too (docs/internals/return.md).
   virtual Result<std::vector<core::ListedConflict>> ConflictsOf(const std::string& at) = 0;
 
   virtual const std::vector<GatewayAddress>& regions() const = 0;
@@ -209,7 +210,7 @@ class Client {
   virtual void Poll(core::Duration wait) = 0;
   virtual size_t in_flight() const = 0;
 
-  // ---- Authentication (docs/security.md).
+  // ---- Authentication (docs/operate/security.md).
   // Calls that start from now on use this token. Those in flight keep theirs, and fail with
   // kUnauthenticated when that one expires or is revoked.
   virtual void SetToken(std::string /*token*/) {}

@@ -8,7 +8,7 @@
 
 namespace homeport::router {
 
-// How an account is made (docs/names.md, "With an account").
+// How an account is made (docs/internals/names.md, "With an account").
 //
 //   fresh id --> who has the name? --> reserve the handle --> claim the name --> create
 //            --> take the handle --> show

@@ -5,8 +5,8 @@
 
 namespace homeport::router {
 
-// Names that are unique in the cluster, and blocks of ids (docs/names.md). Every gateway knows the
-// partition of a name, and where that is at home.
+// Names that are unique in the cluster, and blocks of ids (docs/internals/names.md). Every gateway
+// knows the partition of a name, and where that is at home.
 
 namespace {
 

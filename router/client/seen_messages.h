@@ -5,7 +5,7 @@
 // sent it anew. Sender and client message id are the same in both, and the second has its place
 // in the inbox under a later takeover.
 //
-// Pure; not thread safe. docs/return.md, "What a device had already".
+// Pure; not thread safe. docs/internals/return.md, "What a device had already".
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // Directory: who is home where, as one region knows it.
 //
-// Who was at home in a region that is dead is so at its heir (docs/takeover.md).
+// Who was at home in a region that is dead is so at its heir (docs/internals/failover.md).
 //
 // Answers come from the region's own copy: for a user homed elsewhere they may be old, and that is
 // fine: the home named by an old copy knows better and sends the client on. Pure; not thread safe.

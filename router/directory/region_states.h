@@ -1,7 +1,7 @@
 // RegionStates: what operators ordered of regions, and which are dead, as a gateway knows it; read
 // from its region's own rows and kept for a moment, for every request may ask.
 //
-// Pure; not thread safe. docs/admin_commands.md; docs/takeover.md.
+// Pure; not thread safe. docs/internals/admin_commands.md; docs/internals/failover.md.
 #pragma once
 
 #include <optional>

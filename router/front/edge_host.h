@@ -1,4 +1,5 @@
-// What `homeportd --role edge` runs: an HTTP frontend near users, without data. See docs/edge.md.
+// What `homeportd --role edge` runs: an HTTP frontend near users, without data. See
+// docs/operate/edge.md.
 #pragma once
 
 #include <atomic>

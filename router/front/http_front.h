@@ -1,5 +1,5 @@
 // HttpFront: the HTTP/1.1 and WebSocket door of a gateway: translates JSON to client.capnp and
-// back, on threads of its own. docs/gateway.md.
+// back, on threads of its own. docs/build/gateway.md.
 //
 // A driver: what requests mean is in api.h, what a stream does in stream_session.h, who waits for
 // what in upstream.h. Everything a client can make us keep is bounded.

@@ -1,5 +1,5 @@
 // What is known of streams whose region is dead: nothing more than their cut comes, and nobody
-// waits for a word of it; and how much that leaves out. docs/takeover.md.
+// waits for a word of it; and how much that leaves out. docs/internals/failover.md.
 #pragma once
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 // for each hour in which there were any. The record is written again as it grows, once a second at
 // most.
 //
-// Pure; not thread safe. docs/mastership.md, "Homes that follow".
+// Pure; not thread safe. docs/internals/mastership.md, "Homes that follow".
 #pragma once
 
 #include <optional>

@@ -7,7 +7,7 @@
 // a while. That, and that one write from elsewhere begins the count anew, keeps a user between two
 // regions from being moved forth and back.
 //
-// Pure; not thread safe. docs/mastership.md, "Homes that follow".
+// Pure; not thread safe. docs/internals/mastership.md, "Homes that follow".
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Requests about who is moving here (arrivals.h, docs/mastership.md).
+// Requests about who is moving here (arrivals.h, docs/internals/mastership.md).
 #include "router/gateway/gateway_impl.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-// Overload control: requests wait for their turn, or are shed. See docs/overload.md.
+// Overload control: requests wait for their turn, or are shed. See docs/internals/overload.md.
 #include "router/gateway/gateway_impl.h"
 
 #include <utility>

@@ -1,4 +1,4 @@
-// What is for receivers that are not known here (strangers.h, docs/gateway.md).
+// What is for receivers that are not known here (strangers.h, docs/build/gateway.md).
 #include "router/gateway/gateway_impl.h"
 
 #include <utility>

@@ -6,7 +6,7 @@
 // Invariant: the response to a forwarded request leaves only while this node serves the request's
 // shard in the request's term.
 //
-// Not thread safe. See docs/nodes.md.
+// Not thread safe. See docs/internals/nodes.md.
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 //
 // A message has two frames: a header, and the bytes of a client's request, a response
 // or a heartbeat. The header carries a seal made from the cluster's secret and the region's
-// incarnation, so a client cannot pose as a node. See docs/formats.md.
+// incarnation, so a client cannot pose as a node. See docs/reference/formats.md.
 #pragma once
 
 #include <cstdint>

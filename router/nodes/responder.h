@@ -7,7 +7,7 @@
 //
 // Invariant: no response leaves that was computed in a term other than the current one.
 //
-// It does no I/O and reads no clock. Not thread safe. See docs/nodes.md.
+// It does no I/O and reads no clock. Not thread safe. See docs/internals/nodes.md.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>

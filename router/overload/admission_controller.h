@@ -1,5 +1,5 @@
 // AdmissionController decides which requests a server admits, from the time that they wait before
-// work on them begins. It follows DAGOR (Zhou et al., SoCC 2018). See docs/overload.md.
+// work on them begins. It follows DAGOR (Zhou et al., SoCC 2018). See docs/internals/overload.md.
 //
 // It admits everything until the queue has kept growing or has become very old, so a burst, a short
 // stall or a deep but bounded pipeline is only delayed. It then sheds until nothing has had to be

@@ -3,7 +3,7 @@
 // Requests leave once each and in order of arrival, except that reads pass commands for which the
 // command window has no room. A request is never started after its deadline.
 //
-// It does no I/O and reads no clock. Not thread safe. See docs/overload.md.
+// It does no I/O and reads no clock. Not thread safe. See docs/internals/overload.md.
 #pragma once
 
 #include <algorithm>

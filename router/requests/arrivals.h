@@ -5,7 +5,7 @@
 //    +---(Cancel)--> gone
 //
 // Requests of one subject come out in the order in which they came in. Pure; not thread safe.
-// docs/mastership.md, "Clients".
+// docs/internals/mastership.md, "Clients".
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // RequestRates: how fast a connection may ask a gateway, and a user over all connections
-// (docs/gateway.md, "Limits").
+// (docs/build/gateway.md, "Limits").
 //
 // Pure; not thread safe.
 #pragma once

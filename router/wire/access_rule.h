@@ -1,4 +1,4 @@
-// Who may send each request. docs/security.md has the table.
+// Who may send each request. docs/operate/security.md has the table.
 //
 // A command's rule follows from its declared traits, and every other request has one written out.
 // RuleOf does not compile for a request that has neither, so nothing is allowed by default.

@@ -13,7 +13,8 @@
 namespace homeport::router {
 
 // The home of a name's partition: one of the regions that the cluster was made with. Their
-// incarnations follow one another; those that came later stand after a gap (docs/bootstrap.md).
+// incarnations follow one another; those that came later stand after a gap
+// (docs/internals/bootstrap.md).
 // REQUIRES: incarnations is not empty.
 core::Incarnation NamePartitionHome(std::string_view name, uint16_t shards,
                                     std::vector<core::Incarnation> incarnations);

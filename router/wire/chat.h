@@ -1,5 +1,6 @@
 // The requests for conversations, signals, exports and the change feed, and their responses. Pass
-// one to Client::Call. docs/conversations.md, docs/deletion.md and docs/feed.md describe them.
+// one to Client::Call. docs/build/conversations.md, docs/build/deletion.md and docs/build/feed.md
+// describe them.
 //
 // A cursor is empty for the first page, and then the `next` of the previous page. A limit of 0
 // means the default. `subject()` is the account whose home serves the request.

@@ -1,5 +1,5 @@
 @0xe7a35b91c04d28f6;
-# What clients and a region's gateway say to one another. docs/formats.md.
+# What clients and a region's gateway say to one another. docs/reference/formats.md.
 # One message is one frame. A request is answered by one response with the same number. `version` and
 # `number` keep their places in every version, so that a request we cannot read can still be answered.
 
@@ -155,7 +155,7 @@ struct Request {
     queueGroups @47 :Void;
     addQueueGroup :group { addedGroup @48 :UInt32; endpoints @49 :List(Text); }   # of its three replicas
     drainQueueGroup @50 :UInt32;                         # id
-    # Of operators. Both are rows as docs/formats.md has them.
+    # Of operators. Both are rows as docs/reference/formats.md has them.
     orderRegion @63 :Data;                               # a RegionState
     writeJournal @64 :Data;                              # a JournalRecord
     journal :group { journalWriter @65 :UInt16; journalId @66 :UInt64; action @87 :Data; actionNeedsAdmin @88 :Bool; }  # records after this one
@@ -242,7 +242,7 @@ struct NodeStatus {
   busyPermille @10 :UInt16;
   primaryOf @11 :List(UInt16);
 }
-# A condition that needs an operator. docs/monitoring.md lists the causes.
+# A condition that needs an operator. docs/operate/monitoring.md lists the causes.
 struct Problem { cause @0 :Text; detail @1 :Text; stopsWrites @2 :Bool; }
 # What a dead region had beyond its cut: up to where its heir has read it, and where it ends; 0: not known.
 struct Tail { stream @0 :UInt64; reconciled @1 :UInt64; committed @2 :UInt64; }
@@ -287,7 +287,7 @@ struct Response {
   blocked @35 :List(UInt16);   # where clients are not to go, by then
   recordAt @36 :Version;       # changed: version of the record that was put
   proof @52 :UInt64;           # written, of a claim: to be brought when the name is taken
-  admission @57 :UInt64;       # Not 0 while the server sheds load. See docs/overload.md.
+  admission @57 :UInt64;       # Not 0 while the server sheds load. See docs/internals/overload.md.
   union {
     error @2 :Error;
     hello @3 :Hello;
@@ -311,7 +311,8 @@ struct Response {
     journal :group { journalRecords @38 :List(Data); journalMore @39 :Bool; }
     # not found and a version: it was deleted.
     record :group { recordFound @40 :Bool; recordValue @41 :Data; recordChangedAtMs @42 :Int64; recordVersion @43 :Version; }
-    # Rows as docs/formats.md has them. The first is empty when nobody ever claimed the name.
+    # Rows as docs/reference/formats.md has them. The first is empty when nobody ever claimed the
+    # name.
     # The name as it is compared beside a Handle.
     handle :group { handleRow @44 :Data; handleName @53 :Data; }
     handles @45 :Data;                                   # an OwnedHandles

@@ -5,7 +5,7 @@
 //   const std::optional<uint64_t> id = ids.Next();
 //
 // A block is made to last about ten minutes at the rate seen. What is not used at the end is lost;
-// no id is ever given twice. Pure; not thread safe. docs/names.md.
+// no id is ever given twice. Pure; not thread safe. docs/internals/names.md.
 #pragma once
 
 #include <algorithm>

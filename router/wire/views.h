@@ -143,7 +143,7 @@ struct RegionReport {
     uint64_t committed = 0;   // its end; 0: its replicas did not answer
   };
   std::vector<Tail> tails = {};
-  // A condition that needs an operator. docs/monitoring.md lists the causes.
+  // A condition that needs an operator. docs/operate/monitoring.md lists the causes.
   struct Problem {
     std::string cause;  // A fixed word, such as "no_quorum".
     std::string detail;

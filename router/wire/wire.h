@@ -110,7 +110,7 @@ struct RecordsRequest {
   uint32_t wait_ms = 0;
   static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
-// Of the region's queue (docs/quorum_queue.md, "Groups").
+// Of the region's queue (docs/internals/quorum_queue.md, "Groups").
 struct QueueGroupsRequest {
   static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
@@ -152,13 +152,15 @@ struct HandlesOfRequest {
   bool latest = false;
   static constexpr core::Issuer kIssuer = core::Issuer::kClient;
 };
-// Of another region in a takeover (docs/takeover.md): what the relay log has from this entry on.
+// Of another region in a takeover (docs/internals/failover.md): what the relay log has from this
+// entry on.
 struct RelayEntriesRequest {
   core::StreamId stream;
   core::Seq from;
   static constexpr core::Issuer kIssuer = core::Issuer::kOperator;
 };
-// What dead regions had written of rows that were changed elsewhere since (docs/return.md).
+// What dead regions had written of rows that were changed elsewhere since
+// (docs/internals/return.md).
 struct ConflictsRequest {
   core::ConflictPlace after;
   static constexpr core::Issuer kIssuer = core::Issuer::kOperator;

@@ -12,7 +12,7 @@ from releases import FIRST
 
 
 def add_nodes(cluster: Cluster, name: str) -> None:
-    """Gives a region three nodes and a regional store, as docs/zones.md describes it."""
+    """Gives a region three nodes and a regional store, as docs/operate/zones.md describes it."""
     region = cluster.region(name)
     ports = iter(free_ports(6))
     tables = (f'[region.store]\nkind = "embedded"\nendpoints = ["tcp://127.0.0.1:{next(ports)}"]\n'

@@ -15,6 +15,7 @@ import collections
 import pathlib
 import posixpath
 import re
+import runpy
 import subprocess
 import sys
 import unittest
@@ -95,7 +96,8 @@ def broken_links(pages, files):
 def broken_citations(sources, pages):
     """Returns one message per missing page or section. Both arguments map paths to text.
 
-    A cited path starts at the citing file's folder, at the root or at docs/.
+    A cited path starts at the citing file's folder, at the root or, as the console's runbook ids
+    do, at docs/operate/.
     """
     anchors = {path: anchors_of(markdown) for path, markdown in pages.items()}
     problems = []
@@ -104,7 +106,7 @@ def broken_citations(sources, pages):
         for citation in CITATION.finditer(text):
             path = INSTALLED_ROOT.sub("", citation[1]).lstrip("/")
             candidates = (posixpath.normpath(posixpath.join(folder, path))
-                          for folder in (posixpath.dirname(source), "", "docs"))
+                          for folder in (posixpath.dirname(source), "", "docs/operate"))
             page = next((candidate for candidate in candidates if candidate in pages), None)
             anchor = citation[2] or slug_of(citation[3] or "")
             if not page:
@@ -143,18 +145,19 @@ class CheckerTest(unittest.TestCase):
 class CitationCheckerTest(unittest.TestCase):
     def problems(self, text):
         return broken_citations({"src/a.cc": text},
-                                {"docs/a.md": "## A full disk\n", "src/README.md": ""})
+                                {"docs/a.md": "## A full disk\n", "src/README.md": "",
+                                 "docs/operate/b.md": "## Down"})
 
     def test_accepts_pages_and_sections(self):
         self.assertEqual([], self.problems(
-            '// README.md, ../docs/a.md and docs/a.md, "A full\n// disk". "a.md#a-full-disk"\n'
+            '// README.md, ../docs/a.md and docs/a.md, "A full\n// disk". "b.md#down"\n'
             "file:///usr/share/doc/homeport/docs/a.md#a-full-disk"))
 
     def test_ignores_patterns_and_web_addresses(self):
         self.assertEqual([], self.problems("docs/*.md ${page}.md https://example.org/no.md"))
 
     def test_finds_each_kind_of_broken_citation(self):
-        for text in ("// See docs/no.md.", '"no.md"', "src/a.md", '"a.md#no"', '(docs/a.md, "No")',
+        for text in ("// See docs/no.md.", '"no.md"', "src/a.md", '"b.md#no"', '(docs/a.md, "No")',
                      '// docs/a.md,\n// "A full\n// log"', '"docs/a.md\\\n  #no"',
                      "file:///usr/share/doc/homeport/docs/a.md#no"):
             with self.subTest(text):
@@ -187,6 +190,12 @@ class RepositoryTest(unittest.TestCase):
         self.assertIn("docker/prometheus/alerts.yml", sources)
         if problems := broken_citations(sources, self.pages):
             self.fail("broken citations:\n" + "\n".join(problems))
+
+    def test_the_package_keeps_the_paths_and_anchors_of_the_last_release(self):
+        installed = runpy.run_path(str(ROOT / "packaging/manual.py"))["files"]()
+        pages = {path: page.decode() for path, page in installed.items() if path.endswith(".md")}
+        self.assertEqual([], broken_citations(self.read(["tests/docs/released_links.txt"]), pages))
+        self.assertEqual([], broken_links(pages, [*self.files, *installed]))
 
 
 if __name__ == "__main__":

@@ -17,7 +17,7 @@ FOLDER = PROJECT / "docker/prometheus"
 RULES = [rule for group in yaml.safe_load((FOLDER / "alerts.yml").read_text())["groups"]
          for rule in group["rules"] if "alert" in rule]
 # The package installs the pages of docs/ here.
-RUNBOOK_URL = re.compile(r"file:///usr/share/doc/homeport/(docs/\w+\.md)#([\w-]+)")
+RUNBOOK_URL = re.compile(r"file:///usr/share/doc/homeport/(docs/operate/\w+\.md)#([\w-]+)")
 
 
 def promtool(*args):

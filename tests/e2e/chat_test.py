@@ -1,5 +1,5 @@
 """`homeport chat`: two people at two terminals, in two regions; one's region is killed under them. `public`: with the limits
-that docs/gateway.md names for a public cluster."""
+that docs/build/gateway.md names for a public cluster."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""The commands of docs/cli.md as a user types them, with their JSON."""
+"""The commands of docs/reference/cli.md as a user types them, with their JSON."""
 
 import json
 import os

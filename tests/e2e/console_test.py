@@ -15,7 +15,7 @@ from browser import free_port, require_chromium
 from console_driver import ENTER, Console, Page
 from harness import Traffic
 
-DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
+DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs" / "operate"
 GENERAL_RUNBOOK = "operations.md#when-something-fails"
 HOSTILE = '<img src=x onerror="hacked=1">'
 HOSTILE_VALUE = "</pre><script>hacked=1</script>"
@@ -166,7 +166,7 @@ def check_key_form(console, page):
 def check_runbooks_render(console, page):
     for runbook in sorted({*runbooks_of_causes().values(), "operations.md#a-region-is-dead"}):
         page.go("runbook", id=runbook)
-        page.shows("#runbook", f"docs/{runbook}")
+        page.shows("#runbook", f"docs/operate/{runbook}")
         c.check(not re.search(r"`|\*\*|\]\(|\|-", page.text("#runbook")), page.text("#runbook"))
         for link in page.run("return [...document.querySelectorAll('#runbook a')].map((a) => "
                              "new URLSearchParams(a.hash.split('?')[1]).get('id'))"):

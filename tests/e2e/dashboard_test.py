@@ -1,6 +1,7 @@
 """Every query of the Grafana dashboard has data in a Prometheus that scrapes a planned cluster.
 
-Prometheus runs with the configuration that docs/monitoring.md shows. Grafana itself does not run.
+Prometheus runs with the configuration that docs/operate/monitoring.md shows. Grafana itself
+does not run.
 """
 
 import contextlib
@@ -34,11 +35,12 @@ RATES = ("Messages and other writes", "Refused requests", "Security refusals")
 
 def scrape_configuration(cluster, hosts):
     """Returns the manual's configuration, with this cluster's hosts and files."""
-    text = re.search(r"(?s)```yaml\n(.*?)```", (PROJECT / "docs/monitoring.md").read_text())[1]
+    manual = (PROJECT / "docs/operate/monitoring.md").read_text()
+    text = re.search(r"(?s)```yaml\n(.*?)```", manual)[1]
     for old, new in (("10.0.", f"{hosts.network}."),
                      ("/etc/prometheus/homeport-ca.crt", f"{cluster.data}/certs/ca.crt"),
                      ("/usr/share/homeport/prometheus", f"{PROJECT}/docker/prometheus")):
-        c.check(old in text, f"the configuration in docs/monitoring.md has {old}")
+        c.check(old in text, f"the configuration in docs/operate/monitoring.md has {old}")
         text = text.replace(old, new)
     config = yaml.safe_load(text)
     config["global"]["scrape_interval"] = "2s"

@@ -314,7 +314,7 @@ def failover():
         for user in (ann, cat):
             reuse_name(sh, user, "sh")
         cluster.settle()
-        # The operator must erase the failed incarnation's directory. See docs/deletion.md.
+        # The operator must erase the failed incarnation's directory. See docs/build/deletion.md.
         await_erased(cluster, {f"{table} {number}": mark for number, one in enumerate(marks)
                                for table, mark in one.items()}, ignored=("sh/",))
 

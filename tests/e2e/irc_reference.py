@@ -1,4 +1,5 @@
-"""An independent reading of IRC logs by the rules of docs/cli.md, to compare with the importer.
+"""An independent reading of IRC logs by the rules of docs/reference/cli.md, to compare with the
+importer.
 
 Shares no code with Homeport. `read_logs(files)` says what must have happened: counts, and for each
 user the messages it must find in its inbox, in order, as bytes.

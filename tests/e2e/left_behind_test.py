@@ -1,5 +1,5 @@
 """A region was away for longer than the others keep entries for it: it needs a bootstrap. It is taken over and comes
-back, as docs/operations.md says; what it had acknowledged itself is not lost."""
+back, as docs/operate/operations.md says; what it had acknowledged itself is not lost."""
 
 import os
 

@@ -1,4 +1,4 @@
-"""Request deadlines, load shedding and their configuration. See docs/overload.md."""
+"""Request deadlines, load shedding and their configuration. See docs/internals/overload.md."""
 
 import itertools
 import json

@@ -1,4 +1,4 @@
-"""Rows of "When something fails" in docs/operations.md: the fault, what the operator sees, and the remedy. Run by
+"""Rows of "When something fails" in docs/operate/operations.md: the fault, what the operator sees, and the remedy. Run by
 runbooks.py."""
 
 import glob

@@ -1,4 +1,4 @@
-"""The runbooks of docs/operations.md, step by step and by hand, as over several machines: `make runbooks`, or with
+"""The runbooks of docs/operate/operations.md, step by step and by hand, as over several machines: `make runbooks`, or with
 the names of some. Each begins with a new cluster."""
 
 import contextlib

@@ -75,8 +75,8 @@ def tour():
 
 
 def package():
-    """Compiles and runs the first example of docs/typescript.md in a fresh project."""
-    example = re.search(r"(?s)```ts\n(.*?)```", (ROOT / "docs" / "typescript.md").read_text())[1]
+    """Compiles and runs the first example of docs/build/typescript.md in a fresh project."""
+    example = re.search(r"(?s)```ts\n(.*?)```", (ROOT / "docs/build/typescript.md").read_text())[1]
     # The example is written for a cluster without tokens.
     with tempfile.TemporaryDirectory() as folder, c.Cluster(secure=False) as cluster:
         # Packing builds, so it works on a copy that no other test is using.

@@ -1,7 +1,7 @@
 """A running cluster turns TLS on and rotates its certificates, its CA and its secret.
 
-Two regions of three nodes restart one zone at a time, as docs/zones.md describes. No request may
-fail meanwhile. The arguments name the stories to run.
+Two regions of three nodes restart one zone at a time, as docs/operate/zones.md describes.
+No request may fail meanwhile. The arguments name the stories to run.
 """
 
 import collections

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the commands of README.md and docs/tutorial.md with the programs in $HOMEPORT_BIN.
+"""Runs the commands of README.md and docs/start/tutorial.md with the programs in $HOMEPORT_BIN.
 
 Every `sh` block runs in order and must succeed. Variables carry over from block to block, as in one
 terminal. A `text` block lists lines that the output of the `sh` block before it must contain.
@@ -21,7 +21,7 @@ import time
 import harness as c
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TUTORIAL = ROOT / "docs" / "tutorial.md"
+TUTORIAL = ROOT / "docs/start/tutorial.md"
 TUTORIAL_BYTES_MAX = 6000
 BLOCK_SECONDS = 240
 OUTPUT_SECONDS = 30

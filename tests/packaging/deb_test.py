@@ -88,7 +88,7 @@ class PackagesTest(unittest.TestCase):
         self.assertEqual(sh("dpkg --verify homeport"), "")
         self.assertEqual(sh("stat -c '%U:%G %a' /var/lib/homeport"), "homeport:homeport 750")
         self.assertEqual(sh("systemctl is-enabled homeport.target"), "enabled")
-        sh("test -s /usr/share/doc/homeport/docs/operations.md\n"
+        sh("test -s /usr/share/doc/homeport/docs/operate/operations.md\n"
            "test -s /usr/share/homeport/prometheus/alerts.yml\n"
            "test -s /usr/share/homeport/grafana/homeport.json")
 

@@ -1,4 +1,4 @@
-"""Follows docs/deployment.md on nine hosts and an operator's machine, then operates the cluster.
+"""Follows docs/operate/deployment.md on nine hosts and an operator's machine, then operates them.
 
     deployment_test.py PACKAGES_DIR [--base DIR]
 
@@ -25,7 +25,7 @@ from pathlib import Path
 from fleet import Fleet, on_all, prepare
 from machine import Machine, run
 
-PAGE = Path(__file__).resolve().parents[2] / "docs/deployment.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs/operate/deployment.md"
 OPERATOR = "10.0.0.1"
 EVERYWHERE = "# On every machine:\n"
 AT_OPERATOR = "# On the operator's machine:\n"

@@ -279,7 +279,7 @@ class ProcessBackend:
         os.rename(directory, directory + ".lost")
         self.start_again(name, "--replace")
 
-    # ---- conversion to nodes: docs/zones.md
+    # ---- conversion to nodes: docs/operate/zones.md
 
     def convert(self, region: str) -> None:
         """Replaces the region's daemon with three nodes, and waits until all are ready."""
@@ -330,7 +330,7 @@ class ProcessBackend:
         c.wait_for("the WAN emulator responds", wan_responds)
         self.await_nodes()
 
-    # ---- a dead region's next life, as an operator of several machines begins it by hand: docs/operations.md
+    # ---- a dead region's next life, as an operator of several machines begins it by hand: docs/operate/operations.md
 
     def rejoin(self, region, source):
         """`region`, which was taken over, begins anew with what `source` has; its former life gives out what only it had."""

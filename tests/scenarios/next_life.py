@@ -1,4 +1,4 @@
-"""The next life of a region that was taken over, in cluster.toml: what an operator of several machines writes there by hand (docs/operations.md)."""
+"""The next life of a region that was taken over, in cluster.toml: what an operator of several machines writes there by hand (docs/operate/operations.md)."""
 
 import re
 import tomllib

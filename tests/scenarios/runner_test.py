@@ -547,7 +547,7 @@ class TableTest(unittest.TestCase):
         self.assertIn("\n| `homeport-chaos --seed 7` | containers | 7 | 0 | 1.2, 0.1, 0.1 | abc |\n", text)
 
     def test_each_scenario_is_told_of(self):
-        with open(os.path.join(table.HERE, "..", "..", "docs", "reliability.md")) as file:
+        with open(os.path.join(table.HERE, "..", "..", "docs/internals/testing.md")) as file:
             text = file.read()
         for path in glob.glob(os.path.join(table.SCENARIOS, "*.toml")):
             self.assertRegex(text, rf"(?m)^\| .*`{os.path.basename(path)[:-5]}`.* \| .* \| .* \|$")

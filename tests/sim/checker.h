@@ -2,7 +2,7 @@
 // (acknowledgements, reads, takeovers) and what is on the disks, and says what is wrong.
 //
 // A checker is small and knows only what it was told. Its name is the first word of a violation.
-// docs/simulation.md lists them; each is proven by planted bugs (planted_bug.h).
+// docs/internals/testing.md lists them; each is proven by planted bugs (planted_bug.h).
 #pragma once
 
 #include <functional>

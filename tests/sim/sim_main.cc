@@ -1,7 +1,7 @@
 // homeport-sim: worlds of the quorum queue, one per seed, until one is wrong or all are done.
 //
 // Exit code 0: all held. 1: a promise was broken; seed, options, what was wrong, the last events
-// and the command to see it again are printed. 2: bad arguments. docs/simulation.md.
+// and the command to see it again are printed. 2: bad arguments. docs/internals/testing.md.
 #include <fmt/format.h>
 
 #include <chrono>

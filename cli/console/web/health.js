@@ -10,7 +10,8 @@ import { capitalized, plural } from "./format.js";
  *            runbook: string}} AlertGroup
  */
 
-// The causes of docs/monitoring.md, the most urgent first. Others are shown last, by their name.
+// The causes of docs/operate/monitoring.md, the most urgent first. Others are shown last, by their
+// name.
 /** @type {[cause: string, level: Level, title: string][]} */
 const CAUSES = [
   ["entry_lost", "bad", "A committed entry is on no replica"],

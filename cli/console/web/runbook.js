@@ -22,7 +22,7 @@ function article({ id, title, markdown }) {
   };
   return el("article", { class: "card prose", id: "runbook" },
     el("h1", {}, title.replaceAll("`", "")),
-    el("small", {}, `From docs/${id}. Its region names are examples: use your own.`),
+    el("small", {}, `From docs/operate/${id}. Its region names are examples: use your own.`),
     renderMarkdown(markdown, makeLink));
 }
 

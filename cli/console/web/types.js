@@ -1,4 +1,5 @@
-// The shapes of the JSON that the page reads. docs/console.md and docs/cli.md describe the keys.
+// The shapes of the JSON that the page reads. docs/operate/console.md and docs/reference/cli.md
+// describe the keys.
 
 /**
  * @typedef {object} Session

@@ -1,5 +1,5 @@
 // Entries as bytes of a stream: a Cap'n Proto Entry as it is, or as one zstd frame, which begins
-// with other bytes than any message does. docs/formats.md, "Stream entries".
+// with other bytes than any message does. docs/reference/formats.md, "Stream entries".
 #pragma once
 
 #include <cstdint>

@@ -68,7 +68,7 @@ struct Intent {
   Uin group;               // fanout
   uint64_t group_seq = 0;  // fanout
   // Fanout: not straight from the group's home to who it is for. A dead region may have sent it on
-  // already, in an entry that nobody has (docs/takeover.md).
+  // already, in an entry that nobody has (docs/internals/failover.md).
   bool again = false;
   // Of a group's message or its recall: its sender has other devices, which get it, too.
   bool to_sender = false;

@@ -1,5 +1,5 @@
 // Outruns: of a shard, the users whose new home this store heard of before all that their old homes
-// had written (docs/mastership.md). Kept in the store, of this region only.
+// had written (docs/internals/mastership.md). Kept in the store, of this region only.
 //
 //   key of no user --> how many there are, and who was looked at last
 //   key of a user  --> nothing

@@ -1,5 +1,6 @@
 // Report: what a region's store has on its disk, told to all regions in the region's own stream. By
-// the reports of all regions each one knows what it may trim (docs/replication.md, "Trim").
+// the reports of all regions each one knows what it may trim (docs/internals/replication.md,
+// "Trim").
 //
 // Pure values.
 #pragma once

@@ -1,7 +1,7 @@
 // TailNews: what one entry of a dead region's stream, beyond the cut of its takeover, says of one
 // user or group. It goes to that one's home as an intent.
 //
-// Pure values. Design section 6, rule 5; docs/return.md.
+// Pure values. Design section 6, rule 5; docs/internals/return.md.
 #pragma once
 
 #include <cstdint>

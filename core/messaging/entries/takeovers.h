@@ -7,7 +7,7 @@
 //  (1) takeovers are numbered 1, 2, 3 ... without a gap
 //  (2) an incarnation dies once, and an heir was alive when it took over; so heirs form no circle
 //
-// Pure values. Design section 6, rules 2 and 3; docs/takeover.md.
+// Pure values. Design section 6, rules 2 and 3; docs/internals/failover.md.
 #pragma once
 
 #include <cstddef>

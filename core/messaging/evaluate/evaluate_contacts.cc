@@ -43,7 +43,7 @@ CommandResult ConfirmOwn(Evaluator::Impl& shard, Uin user, Uin peer, CommandResu
 }  // namespace
 
 // Contacts: what a user does about its own half of a relation, and what it hears of the other half
-// (contact.h, docs/messaging.md).
+// (contact.h, docs/build/messaging.md).
 
 std::optional<Contact> Evaluator::Impl::FindContact(Uin user, Uin peer) const {
   const auto bytes = view.FindLive(ContactKey(ShardOf(user, options.shards), user, peer));

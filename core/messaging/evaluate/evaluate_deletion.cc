@@ -1,4 +1,4 @@
-// The deletion of users and groups. See chat_rules.h and docs/deletion.md.
+// The deletion of users and groups. See chat_rules.h and docs/build/deletion.md.
 #include <fmt/format.h>
 #include <algorithm>
 #include "core/messaging/evaluate/evaluator_impl.h"

@@ -13,7 +13,7 @@ constexpr size_t kItemsPerSweep = 1024;
 
 }  // namespace
 
-// Devices, what they acknowledge, and the retention of inboxes (docs/messaging.md).
+// Devices, what they acknowledge, and the retention of inboxes (docs/build/messaging.md).
 
 CommandResult Evaluator::Impl::operator()(const RegisterDevice& command) {
   if (Status bad = CheckServed(command.user, AccountKind::kUser, "user"); !bad.ok()) {

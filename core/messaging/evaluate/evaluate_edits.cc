@@ -1,4 +1,4 @@
-// Edits of messages. See chat_rules.h and docs/conversations.md.
+// Edits of messages. See chat_rules.h and docs/build/conversations.md.
 #include <fmt/format.h>
 #include <algorithm>
 #include "core/messaging/evaluate/evaluator_impl.h"

@@ -8,7 +8,7 @@
 
 namespace homeport::core {
 
-// Names that are unique in the whole cluster (docs/names.md), and blocks of ids.
+// Names that are unique in the whole cluster (docs/internals/names.md), and blocks of ids.
 //
 //   free or held --Reserve--> reserved --Confirm--> owned --Free(released)--> held
 //                                 \--(lease over) Ask--> Confirm, or Free --> free

@@ -7,7 +7,7 @@
 
 namespace homeport::core {
 
-// Moving a user or group from home to home (docs/mastership.md).
+// Moving a user or group from home to home (docs/internals/mastership.md).
 
 namespace {
 

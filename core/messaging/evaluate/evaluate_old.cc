@@ -33,7 +33,7 @@ bool MayGo(IntentKind kind) {
 
 }  // namespace
 
-// What goes with time and stands in no inbox (docs/messaging.md, "Expiry").
+// What goes with time and stands in no inbox (docs/build/messaging.md, "Expiry").
 
 std::vector<std::string> Evaluator::Impl::NextOld(
     Table table, std::string* from,

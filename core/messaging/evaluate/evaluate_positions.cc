@@ -39,7 +39,7 @@ Mark Following(const Mark& before, Mark next) {
 }  // namespace
 
 // Positions: how far a user has read and was delivered, and what those hear who wrote to it
-// (docs/messaging.md).
+// (docs/build/messaging.md).
 
 std::optional<Conversation> Evaluator::Impl::FindConversation(Uin user, Uin with) const {
   const auto bytes = view.FindLive(ConversationKey(shard(), user, with));

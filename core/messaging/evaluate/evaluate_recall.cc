@@ -24,7 +24,7 @@ void KeepEpoch(const Message& delivered, Message* blank) {
 
 }  // namespace
 
-// Recall: a message is taken back, wherever it went (docs/messaging.md).
+// Recall: a message is taken back, wherever it went (docs/build/messaging.md).
 
 CommandResult Evaluator::Impl::operator()(const RecallMessage& command) {
   if (Status bad = CheckServed(command.user, AccountKind::kUser, "user"); !bad.ok()) {

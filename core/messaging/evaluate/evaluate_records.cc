@@ -7,7 +7,7 @@
 
 namespace homeport::core {
 
-// Records: rows of tables that a team adds (records.h, docs/extending.md).
+// Records: rows of tables that a team adds (records.h, docs/build/extending.md).
 
 CommandResult Evaluator::Impl::operator()(const PutRecord& command) {
   if (command.value.size() > kRecordBytesMax) {

@@ -17,8 +17,8 @@
 
 namespace homeport::core {
 
-// What a dead region had beyond the cut of its takeover (docs/return.md): its heir reads it entry
-// by entry, and each user's and group's home decides what becomes of it.
+// What a dead region had beyond the cut of its takeover (docs/internals/return.md): its heir reads
+// it entry by entry, and each user's and group's home decides what becomes of it.
 
 namespace {
 

@@ -8,7 +8,8 @@
 //
 //   Begin --> Execute / Consume ... --> Finish (one entry) --(committed, applied)--> Applied
 //
-// Pure; not thread safe. Design section 4, and docs/architecture.md for why not a queue per user.
+// Pure; not thread safe. Design section 4, and docs/start/architecture.md for why not a queue per
+// user.
 #pragma once
 
 #include <memory>
@@ -36,7 +37,7 @@ struct EvaluatorOptions {
 };
 
 // Numbers for a shard's ids that no other life of its region has: the n-th of shard s is the
-// counter n * shards + s (docs/names.md, "Ids").
+// counter n * shards + s (docs/internals/names.md, "Ids").
 struct IdRange {
   uint64_t first = 1;
   uint64_t last = UINT64_MAX;
@@ -71,7 +72,7 @@ class Evaluator {
   void Keep(Incarnation role, const PendingIntent& intent);
   void DropKept(const std::string& key);
   // Removes what the inboxes of the next few users after `after` need not keep any more; and, some
-  // in each call, what is too old of the rest (docs/messaging.md, "Expiry"). REQUIRES:
+  // in each call, what is too old of the rest (docs/build/messaging.md, "Expiry"). REQUIRES:
   // an entry is open.
   struct Sweep {
     Uin through;        // all users up to here are done; Uin(): those of the whole shard

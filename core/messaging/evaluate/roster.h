@@ -1,6 +1,6 @@
 // Roster keeps the member rows and the member histories of one group, at the group's home, and
 // chooses the recipients of its posts. It has no state of its own, and drafts into the evaluator's
-// open entry. See "Who sees what" in docs/messaging.md.
+// open entry. See "Who sees what" in docs/build/messaging.md.
 //
 // Invariant: unless a history has pending changes, it ends in the state of its member row.
 #pragma once

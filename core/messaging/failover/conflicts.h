@@ -1,5 +1,5 @@
 // Conflicts: rows that a dead region wrote beyond its cut and that were changed elsewhere since it
-// died. Both values are kept until somebody decides. docs/return.md.
+// died. Both values are kept until somebody decides. docs/internals/return.md.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // GapMembers: picks, out of the entries behind the gap of a trimmed tail, who joined and left
 // groups in the gap. The heir takes that ahead of all messages.
 //
-// Pure; not thread safe. docs/return.md, "Members first".
+// Pure; not thread safe. docs/internals/return.md, "Members first".
 #pragma once
 
 #include <optional>

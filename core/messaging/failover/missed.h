@@ -1,7 +1,7 @@
 // Missed: what a group has still to send to a member of whom it learned late. From step to step it
 // travels as the one row of a TailNews to the group, under a key that no tail's news have.
 //
-// Pure values. docs/return.md, rule 4.
+// Pure values. docs/internals/return.md, rule 4.
 #pragma once
 
 #include <cstdint>

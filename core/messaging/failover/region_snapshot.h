@@ -1,5 +1,5 @@
 // Region snapshot: what the store of one region gives another one to begin with, page by page, in
-// key order (docs/bootstrap.md).
+// key order (docs/internals/bootstrap.md).
 //
 // All that is true of any store that has applied the same entries: replicated tables, positions,
 // cursors of all roles, reports, and what each region has still to consume. Not how the giving

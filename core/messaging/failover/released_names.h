@@ -2,7 +2,7 @@
 // release may come to the name's partition late, and a claim of before may come back here, out of a
 // dead region's tail.
 //
-// Pure values. docs/names.md, docs/return.md.
+// Pure values. docs/internals/names.md, docs/internals/return.md.
 #pragma once
 
 #include <cstddef>

@@ -125,7 +125,7 @@ class Restater {
   }
 
   // Under the stamp of what its owner did last: a row that was written for another reason the heir
-  // passes over (docs/return.md, rules 2 and 7).
+  // passes over (docs/internals/return.md, rules 2 and 7).
   void SayOwned(std::string_view key, Row row) {
     switch (TableOf(key)) {
       case Table::kAccount: {

@@ -5,7 +5,7 @@
 // stream: the heir reads them as the rest of the tail. A store does not tell which entry wrote a
 // row, so all is said that the dead had of their users; what the heir has already changes nothing.
 //
-// Pure but for the store it is given. docs/return.md, "A tail that was trimmed".
+// Pure but for the store it is given. docs/internals/return.md, "A tail that was trimmed".
 #pragma once
 
 #include <cstdint>

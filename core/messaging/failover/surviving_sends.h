@@ -4,7 +4,7 @@
 // message can therefore be before its cut while the entry that accepted the message is in the tail.
 // If the sender resends such a message, its new home must return the original id.
 //
-// Not thread safe. See "A resent message keeps its id" in docs/return.md.
+// Not thread safe. See "A resent message keeps its id" in docs/internals/return.md.
 #pragma once
 
 #include <cstdint>

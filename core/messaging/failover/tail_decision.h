@@ -1,5 +1,5 @@
 // The decision that an owner's home makes about one row of a failed region's tail. See
-// "Reconciliation rules" in docs/return.md.
+// "Reconciliation rules" in docs/internals/return.md.
 #pragma once
 
 #include <cstdint>

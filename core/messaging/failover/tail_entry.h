@@ -1,7 +1,7 @@
 // TailEntry: what an entry of a dead region's stream, beyond the cut of its takeover, says that its
 // own clients had asked for. All else in it followed from intents, which its heir consumes anew.
 //
-// Pure values. Design section 6, rule 5; docs/return.md.
+// Pure values. Design section 6, rule 5; docs/internals/return.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The joins and leaves in a failed region's tail. The successor gives them to the groups before it
-// reconciles anything else. See "Members first" in docs/return.md.
+// reconciles anything else. See "Members first" in docs/internals/return.md.
 #pragma once
 
 #include <string>

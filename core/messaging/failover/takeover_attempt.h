@@ -8,7 +8,7 @@
 //
 // "All" are the incarnations that are alive and not in the attempt's `dead`, the heir included.
 //
-// Pure values. docs/takeover.md.
+// Pure values. docs/internals/failover.md.
 #pragma once
 
 #include <cstdint>

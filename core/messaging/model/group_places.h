@@ -2,7 +2,7 @@
 // of the epoch under which it was given out.
 //
 // So an heir never gives out again what a dead home may have given out beyond a cut, and a
-// reference to a place that nobody has a message for is known as such (docs/takeover.md).
+// reference to a place that nobody has a message for is known as such (docs/internals/failover.md).
 #pragma once
 
 #include <cstdint>

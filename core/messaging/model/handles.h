@@ -5,7 +5,7 @@
 // partition, and one with all handles of an owner, at the owner's home. What decides is the
 // owner's.
 //
-// Pure values. Design section 7, docs/names.md.
+// Pure values. Design section 7, docs/internals/names.md.
 #pragma once
 
 #include <cstdint>

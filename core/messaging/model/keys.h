@@ -51,7 +51,7 @@
 //
 // chat_rows.h describes the tables 33, 34 and 50 to 53.
 //
-// Design sections 4 to 6, docs/formats.md.
+// Design sections 4 to 6, docs/reference/formats.md.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 @0x9a4f0c6be1d2f37b;
-# Stored rows and stream entries of the messaging core. docs/formats.md.
+# Stored rows and stream entries of the messaging core. docs/reference/formats.md.
 
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("homeport::core::wire");
@@ -77,7 +77,7 @@ struct Receipt { from @0 :UInt64; read @1 :Mark; delivered @2 :Mark; membership 
 # See values/undelivered.h.
 struct Undelivered { reason @0 :UInt8; to @1 :UInt64; message @2 :UInt64; clientMessageId @3 :UInt64; revision @4 :Stamp; }
 struct Name { version @0 :UInt16; kind @1 :UInt8; uin @2 :UInt64; }
-# A name that is unique in the cluster, at the home of its partition. docs/names.md.
+# A name that is unique in the cluster, at the home of its partition. docs/internals/names.md.
 struct Handle {
   version @0 :UInt16;
   state @1 :UInt8;             # 0 free, 1 reserved, 2 owned, 3 held back
@@ -161,7 +161,8 @@ struct JournalRecord {
   lines @13 :List(Data);
 }
 struct JournalCount { name @0 :Data; count @1 :UInt64; }
-# What a dead region wrote last of a row that was changed elsewhere since it died. docs/return.md.
+# What a dead region wrote last of a row that was changed elsewhere since it died.
+# docs/internals/return.md.
 struct Conflict {
   version @0 :UInt16;
   takeover @1 :UInt32;         # in which it died
@@ -304,7 +305,7 @@ struct FeedNote {
 
 struct Effect { union { put @0 :Put; fanout @1 :Fanout; trimInbox @2 :TrimInbox; erase @3 :Erase; } }
 
-# What one entry beyond a cut says of one user or group. docs/return.md.
+# What one entry beyond a cut says of one user or group. docs/internals/return.md.
 struct TailNews {
   takeover @0 :UInt32;         # in which its region died
   writtenAtMs @1 :Int64;
@@ -347,7 +348,7 @@ struct Consumed {
   index @3 :UInt32 = 0xffffffff;
 }
 
-# What the writing region's store had on its disk. docs/replication.md, "Trim".
+# What the writing region's store had on its disk. docs/internals/replication.md, "Trim".
 struct Report {
   version @0 :UInt16;          # of an unknown one: passed over, which only delays trimming
   positions @1 :List(StreamPosition);
@@ -356,7 +357,7 @@ struct Report {
 struct StreamPosition { stream @0 :UInt64; applied @1 :UInt64; consumed @2 :UInt64; }
 struct Away { region @0 :UInt16; stream @1 :UInt64; since @2 :UInt64; kept @3 :UInt64; }
 
-# D is dead, B is its heir; docs/takeover.md. In each stream of the heir, and in the row of those that a region knows.
+# D is dead, B is its heir; docs/internals/failover.md. In each stream of the heir, and in the row of those that a region knows.
 struct Takeover {
   number @0 :UInt32;           # 1, 2, 3 ...
   heir @1 :UInt16;

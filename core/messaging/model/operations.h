@@ -4,7 +4,7 @@
 // was given to several regions, because one may be out of reach, has a row by each. Which order of
 // a kind counts for a region is then decided alike everywhere: that with the highest number.
 //
-// Pure values. docs/admin_commands.md.
+// Pure values. docs/internals/admin_commands.md.
 #pragma once
 
 #include <cstddef>

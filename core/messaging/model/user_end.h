@@ -1,7 +1,7 @@
 // User end: what a sync begins with, so that one read finds it. Behind the items of a user's inbox
 // each region keeps copies of the user's account and counters rows (and of a group's), made while
 // it applies entries. So a scan from where a device is either meets items that are new to it, or
-// this row at once. docs/messaging.md, "Sync".
+// this row at once. docs/build/messaging.md, "Sync".
 #pragma once
 
 #include <optional>

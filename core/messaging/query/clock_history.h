@@ -10,7 +10,7 @@
 //  (1) both the ends and the offsets of the spans ascend
 //  (2) Cutoff(period) is below every timestamp observed during the last `period` of running time
 //
-// Pure and not thread safe. See "Clocks and retention" in docs/messaging.md.
+// Pure and not thread safe. See "Clocks and retention" in docs/build/messaging.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // MemberHistory records when one user joined and left one group. It decides who gets a post, an
-// edit or a recall, and who may read them later. See "Who sees what" in docs/messaging.md.
+// edit or a recall, and who may read them later. See "Who sees what" in docs/build/messaging.md.
 //
 // Times are on the group's hybrid clock, in microseconds: a change has the wall time of the group's
 // home, raised above that of the change before it.

@@ -1,6 +1,6 @@
 // Records: rows of a team's own, in tables that the core knows nothing of. A table is a name; a
 // user has one set of records in each, from key to value, with versions of its own, so that a
-// client syncs each table by itself. docs/extending.md.
+// client syncs each table by itself. docs/build/extending.md.
 #pragma once
 
 #include <cstdint>

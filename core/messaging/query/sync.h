@@ -1,5 +1,5 @@
 // Sync: what a device has not got yet, page by page, from a snapshot on. Pure functions over a
-// StoreView. Design section 8, docs/messaging.md.
+// StoreView. Design section 8, docs/build/messaging.md.
 #pragma once
 
 #include <cstdint>

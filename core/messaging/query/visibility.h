@@ -1,5 +1,5 @@
 // What a user may see of groups and of other users. Sync, views, exports, signals, lookups and
-// webhooks all ask here. See "Who sees what" in docs/messaging.md.
+// webhooks all ask here. See "Who sees what" in docs/build/messaging.md.
 #pragma once
 
 #include <vector>

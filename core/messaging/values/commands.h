@@ -354,7 +354,7 @@ struct EditMessage {
   using Traits = CommandTraits<OnAccount<&EditMessage::user>, ByUser<&EditMessage::user>,
                                OncePerKey<&EditMessage::once>, Issuer::kClient>;
 };
-// Deletes a user for good, in every region. See docs/deletion.md.
+// Deletes a user for good, in every region. See docs/build/deletion.md.
 struct DeleteUser {
   Uin user;
   using Traits = CommandTraits<OnAccount<&DeleteUser::user>, ByUser<&DeleteUser::user>, Idempotent,

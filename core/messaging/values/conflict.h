@@ -1,5 +1,5 @@
 // A row that both a failed region and its successor changed, as operators see it.
-// failover/conflicts.h lists them. See docs/return.md.
+// failover/conflicts.h lists them. See docs/internals/return.md.
 #pragma once
 
 #include <cstdint>

@@ -4,7 +4,7 @@
 // taken back. A change of one's own half is sent to the peer's home as an intent; the newest half
 // wins there. So once what was sent has arrived, both records hold the same two halves, and show
 // the same relation from either side, whatever was done at the same time. (A relation kept as one
-// shared state, with messages for its transitions, does not converge: docs/messaging.md.)
+// shared state, with messages for its transitions, does not converge: docs/build/messaging.md.)
 //
 //   ask, accept:  next stamp, wants
 //   remove:       next stamp, wants not; takes back the peer's wanting up to its stamp known here

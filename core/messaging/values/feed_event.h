@@ -1,4 +1,4 @@
-// The events of the change feed. docs/feed.md describes them.
+// The events of the change feed. docs/build/feed.md describes them.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // The state of a handle at its partition, and the handles that one owner has. model/handles.h
-// encodes and stores them. See docs/names.md.
+// encodes and stores them. See docs/internals/names.md.
 #pragma once
 
 #include <cstddef>

@@ -2,7 +2,7 @@
 //
 // What one sender sent lies in an inbox in the order it was sent in, unless the sender or the
 // receiver moved, or a region was taken over: then an earlier message may come after a later one
-// (docs/mastership.md, "The order of what one sender sent"). Everybody can tell.
+// (docs/internals/mastership.md, "The order of what one sender sent"). Everybody can tell.
 //
 // Pure; not thread safe.
 #pragma once

@@ -1,5 +1,5 @@
 // A record in an application's own table, as reads and syncs return it. query/records.h reads
-// them. See docs/extending.md.
+// them. See docs/build/extending.md.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Grammar of a snapshot token, before base64url (docs/formats.md):
+// Grammar of a snapshot token, before base64url (docs/reference/formats.md):
 //
 //   token    := head uin body seal
 //   head     := u8: format version (2) in the upper 4 bits, flags kOneEpoch and kWide in the lower

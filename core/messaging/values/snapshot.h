@@ -1,7 +1,7 @@
 // Snapshot: what a client brings back to go on where it was: per sync table a stamp, compared as a
 // pair. The token is its opaque form: at most 64 characters, tied to one user and one device, and
 // sealed with the cluster's key, so that a changed or made-up one is seen. Design section 8,
-// docs/messaging.md.
+// docs/build/messaging.md.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// A user's conversations, the history of one, and the user's groups. See docs/conversations.md.
+// A user's conversations, the history of one, and the user's groups. See
+// docs/build/conversations.md.
 //
 // `before` is empty for the first page, and then the `next` of the previous one. The last page has
 // an empty `next`. The index must be complete.

@@ -1,4 +1,4 @@
-// Lists every row that a store holds about one user. See docs/deletion.md.
+// Lists every row that a store holds about one user. See docs/build/deletion.md.
 #pragma once
 
 #include "core/messaging/views/conversations.h"

@@ -1,4 +1,4 @@
-// Reads the change feed from any row store. See docs/feed.md.
+// Reads the change feed from any row store. See docs/build/feed.md.
 //
 // Every entry with events leaves the same row in every region, under its stream and position. A
 // cursor holds a position in each stream, so it is valid at any node of any region.

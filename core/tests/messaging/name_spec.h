@@ -1,5 +1,5 @@
 // NameSpec: what a unique name is, if everything happened one after the other. With IsLinearizable
-// it says whether what people were told of a name could have come of it (docs/names.md).
+// it says whether what people were told of a name could have come of it (docs/internals/names.md).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-# One release runs one region. See docs/kubernetes.md.
+# One release runs one region. See docs/operate/kubernetes.md.
 
 # The region's name in the topology file. The default is the name of the release.
 region: ""

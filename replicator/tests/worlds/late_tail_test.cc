@@ -1,4 +1,4 @@
-// Tails that are read after much else has happened (docs/return.md).
+// Tails that are read after much else has happened (docs/internals/return.md).
 #include "replicator/tests/chat.h"
 #include "replicator/tests/failovers.h"
 

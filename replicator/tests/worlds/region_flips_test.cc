@@ -1,5 +1,5 @@
 // A region that dies, comes back as a new one and gets its users back, ten times, while others
-// fail: the tenth time is as the first (docs/return.md).
+// fail: the tenth time is as the first (docs/internals/return.md).
 #include <gtest/gtest.h>
 
 #include "replicator/tests/chat.h"

@@ -1,5 +1,5 @@
 // A region joins while others work: it begins with a snapshot, misses nothing, and what is left out
-// of the order is noticed (docs/bootstrap.md).
+// of the order is noticed (docs/internals/bootstrap.md).
 #include <gtest/gtest.h>
 
 #include "replicator/tests/chat.h"

@@ -1,6 +1,6 @@
 // Users and groups that move between regions, under random faults and with devices that sync: what
 // was acknowledged comes once, whoever serves them; and each rule that is left out is noticed
-// (docs/mastership.md).
+// (docs/internals/mastership.md).
 #include <gtest/gtest-spi.h>
 
 #include "core/messaging/model/keys.h"

@@ -1,5 +1,5 @@
 // What a dead region acknowledged beyond the cut, and gives out when its disks are back: each
-// message comes once, each row is taken or in conflict (docs/return.md).
+// message comes once, each row is taken or in conflict (docs/internals/return.md).
 #include "core/messaging/failover/conflicts.h"
 #include "core/messaging/model/handles.h"
 #include "core/messaging/model/keys.h"

@@ -1,6 +1,6 @@
 // Regions that die, and others that go on for them, under random faults: nobody is served by two,
-// and what was acknowledged and is not beyond a cut comes once (docs/takeover.md). Each rule that
-// is left out is noticed, for the reason that it is there.
+// and what was acknowledged and is not beyond a cut comes once (docs/internals/failover.md). Each
+// rule that is left out is noticed, for the reason that it is there.
 #include <gtest/gtest-spi.h>
 
 #include <functional>

@@ -1,6 +1,6 @@
 // Names after a takeover: their owner's home and their partition's may have forgotten different
-// things, for each stream has a cut of its own (docs/names.md, rules 5 to 7). Each rule that is
-// left out leaves a name with two owners, or with one that does not know of it.
+// things, for each stream has a cut of its own (docs/internals/names.md, rules 5 to 7). Each rule
+// that is left out leaves a name with two owners, or with one that does not know of it.
 #include <gtest/gtest.h>
 
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 // Regions that are cut off for longer than the retention time, and then taken over: nothing that
-// they acknowledged is dropped (docs/return.md, "A tail that was trimmed").
+// they acknowledged is dropped (docs/internals/return.md, "A tail that was trimmed").
 #include "core/messaging/failover/conflicts.h"
 #include "core/messaging/model/handles.h"
 #include "core/messaging/model/keys.h"

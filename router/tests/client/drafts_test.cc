@@ -1,4 +1,4 @@
-// The example of docs/extending.md does what it says.
+// The example of docs/build/extending.md does what it says.
 #include "examples/drafts.h"
 
 #include <gtest/gtest.h>
@@ -51,7 +51,7 @@ TEST(DraftsTest, AreTheSameOnAllDevicesOfAUser) {
 }
 
 TEST(DraftsTest, AreShownWholeInTheDocuments) {
-  const std::string page = Read("/docs/extending.md");
+  const std::string page = Read("/docs/build/extending.md");
   EXPECT_NE(page.find("```cpp\n" + Read("/examples/drafts.h") + "```\n"), std::string::npos);
 }
 

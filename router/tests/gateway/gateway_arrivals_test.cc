@@ -1,4 +1,5 @@
-// Requests about users who are moving here: held, then answered as any other. docs/mastership.md.
+// Requests about users who are moving here: held, then answered as any other.
+// docs/internals/mastership.md.
 #include "router/requests/arrivals.h"
 #include "router/tests/three_regions.h"
 

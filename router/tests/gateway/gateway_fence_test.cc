@@ -1,4 +1,4 @@
-// A region that may accept no writes for now: docs/coordination.md, "Fence".
+// A region that may accept no writes for now: docs/internals/coordination.md, "Fence".
 #include "router/tests/three_regions.h"
 
 namespace homeport::router {

@@ -1,5 +1,5 @@
 // Operators' orders of whole regions, at the gateways: who is refused, who is sent where, and what
-// clients are told. Homes that follow. docs/admin_commands.md.
+// clients are told. Homes that follow. docs/internals/admin_commands.md.
 #include "core/messaging/model/operations.h"
 #include "router/client/calls.h"
 #include "router/tests/three_regions.h"

@@ -1,5 +1,5 @@
-// ChatModel is a chat service on one machine, written from docs/guarantees.md. It shares no code
-// with the product.
+// ChatModel is a chat service on one machine, written from docs/start/guarantees.md. It shares no
+// code with the product.
 //
 // It is given commands one after another, with the product's responses, and then says whether what
 // users see is allowed. On one machine there would be one correct outcome. Every other outcome that

@@ -1,4 +1,4 @@
-// Random users and faults, compared with the reference model. See docs/simulation.md.
+// Random users and faults, compared with the reference model. See docs/internals/testing.md.
 #include <gtest/gtest.h>
 
 #include "core/planted.h"

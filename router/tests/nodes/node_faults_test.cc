@@ -1,5 +1,5 @@
 // Regions with nodes under one chosen fault at a time, and the planted bugs that these and the
-// random worlds must find. See docs/simulation.md.
+// random worlds must find. See docs/internals/testing.md.
 #include <gtest/gtest-spi.h>
 
 #include "core/planted.h"

@@ -1,6 +1,6 @@
 // NodeSet runs one region of a World as three nodes. Zone i holds node i + 1 and replica i of each
 // group. It also simulates the regional store and the network between the zones, and it checks the
-// invariants that concern nodes. See docs/simulation.md.
+// invariants that concern nodes. See docs/internals/testing.md.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// The simulated world in which the tests of regions with nodes run. See docs/simulation.md.
+// The simulated world in which the tests of regions with nodes run. See docs/internals/testing.md.
 #pragma once
 
 #include <memory>

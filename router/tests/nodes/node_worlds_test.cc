@@ -1,4 +1,4 @@
-// Regions with nodes under random faults. See docs/simulation.md.
+// Regions with nodes under random faults. See docs/internals/testing.md.
 #include "core/messaging/entries/takeovers.h"
 #include "replicator/tests/chat.h"
 #include "replicator/tests/failovers.h"

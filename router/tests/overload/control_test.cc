@@ -1,4 +1,4 @@
-// The targets of docs/overload.md, in simulated time.
+// The targets of docs/internals/overload.md, in simulated time.
 #include <gtest/gtest.h>
 
 #include "router/tests/overload/model_server.h"

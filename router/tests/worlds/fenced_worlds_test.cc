@@ -1,6 +1,6 @@
 // Regions with `fence = lease` under random faults: cut off from the store, standing still, on
 // clocks that drift, and taken over once their lease is over. Whoever writes for a user, at
-// whatever gateway, is accepted by one region at a time (docs/coordination.md, "Fence").
+// whatever gateway, is accepted by one region at a time (docs/internals/coordination.md, "Fence").
 #include <gtest/gtest-spi.h>
 
 #include <map>

@@ -1,5 +1,5 @@
 // Gateways and the client library under random faults: a World with a gateway in each region, and
-// devices whose applications are Sessions. docs/simulation.md, "Gateways and clients".
+// devices whose applications are Sessions. docs/internals/testing.md, "Gateways and clients".
 #include <gtest/gtest-spi.h>
 
 #include "replicator/tests/chat.h"

@@ -74,7 +74,7 @@ export function priorityOf(operation: Operation, args: object): Priority {
   return { requestClass, user };
 }
 
-/** Remembers which classes the server is shedding for which users. See docs/overload.md. */
+/** Remembers which classes the server sheds for which users. See docs/internals/overload.md. */
 export class AdmissionLevels {
   /** When the shedding ends, by class and user, least recently learned first. */
   readonly #shedUntil = new Map<string, number>();

@@ -5,7 +5,8 @@ other two replicas of the group are assumed to take part, so an amnesiac is told
 never stop, so an old keeper may resume at any time. An Admit may be delayed, repeated or lost. A
 write to the regional store may time out and take effect later.
 
-The directory is rolled back at most once, to a copy that docs/queue_repair.md promises to detect:
+The directory is rolled back at most once, to a copy that docs/internals/queue_repair.md promises
+to detect:
 one from before the last start that took part, or one below a watermark that was stored.
 """
 

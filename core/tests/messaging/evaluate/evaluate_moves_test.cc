@@ -1,4 +1,4 @@
-// Users and groups that move from home to home: docs/mastership.md, rule by rule.
+// Users and groups that move from home to home: docs/internals/mastership.md, rule by rule.
 #include "core/messaging/values/snapshot.h"
 #include "core/planted.h"
 #include "core/tests/messaging/evaluator_test.h"

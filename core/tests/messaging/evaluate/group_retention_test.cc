@@ -1,4 +1,4 @@
-// What becomes of a group's old messages (docs/messaging.md, "Groups").
+// What becomes of a group's old messages (docs/build/messaging.md, "Groups").
 #include <gtest/gtest.h>
 
 #include "core/messaging/model/keys.h"

@@ -796,7 +796,7 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Opens a WebSocket for requests and notifications (see docs/gateway.md)
+         * Opens a WebSocket for requests and notifications (see docs/build/gateway.md)
          * @description The upgrade request needs no token. If the cluster has `[auth]`, the first message must be a StreamAuth, within 10 s, and the server responds with a StreamAuthenticated. Send another StreamAuth to renew the token. If the token is missing, invalid, expired or revoked, the server sends an error and closes the WebSocket with the code 4401.
          *     A call may have `timeout_ms` beside its `id`, with the same meaning as the header `Homeport-Timeout-Ms`.
          */
@@ -1435,7 +1435,7 @@ export interface components {
         };
     };
     responses: {
-        /** @description An error in the format of RFC 9457. docs/gateway.md explains the error codes. They include UNAUTHENTICATED (401) for a missing or unacceptable token, and REFUSED (403) for a request that the token does not allow. */
+        /** @description An error in the format of RFC 9457. docs/build/gateway.md explains the error codes. They include UNAUTHENTICATED (401) for a missing or unacceptable token, and REFUSED (403) for a request that the token does not allow. */
         Problem: {
             headers: {
                 /** @description Sent with 401: `Bearer` if there was no token, and otherwise `Bearer error="invalid_token"` */
