@@ -15,6 +15,7 @@
 #include "cli/common/journal.h"
 #include "cli/common/messages.h"
 #include "cli/common/verbs.h"
+#include "cli/messaging/undelivered.h"
 #include "core/messaging/values/commands.h"
 #include "core/messaging/values/reading_order.h"
 #include "router/client/session.h"
@@ -163,6 +164,7 @@ class Chat {
         PrintLine(LineOf(message) + (late_.IsLate(message) ? kSentEarlier : ""));
       }
     }
+    for (const core::Undelivered& notice : page.undelivered) SayUndelivered(notice);
   }
 
   const Globals& globals_;

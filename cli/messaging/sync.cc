@@ -4,6 +4,7 @@
 #include "cli/common/accounts.h"
 #include "cli/common/messages.h"
 #include "cli/common/verbs.h"
+#include "cli/messaging/undelivered.h"
 #include "core/messaging/values/reading_order.h"
 #include "router/api/view_json.h"
 
@@ -31,15 +32,7 @@ void PrintAsLines(const std::vector<SyncedMessage>& messages) {
 void PrintPage(const Globals& globals, const router::SyncResult& page) {
   if (globals.format == Format::kTable) {
     PrintAsLines(core::InReadingOrder(page.messages));
-    for (const core::Undelivered& notice : page.undelivered) {
-      const std::string what =
-          notice.message == core::MessageId()
-              ? "a contact request"
-              : fmt::format("{}message {}", notice.revision != core::Stamp() ? "an edit of " : "",
-                            notice.message.value());
-      Say(fmt::format("{} was not delivered to {}: {}", what, notice.to.value(),
-                      core::ReasonName(notice.reason)));
-    }
+    for (const core::Undelivered& notice : page.undelivered) SayUndelivered(notice);
     for (const router::LostName& lost : page.lost_names) {
       Say(
           fmt::format("the handle {} belongs to user {}, who had it first; claim another one, and "
