@@ -15,6 +15,7 @@
 
 #include "core/tests/messaging/world.h"
 #include "router/gateway/gateway.h"
+#include "router/overload/priority.h"
 #include "router/requests/strangers.h"
 #include "router/wire/wire.h"
 
@@ -120,6 +121,10 @@ class ThreeRegions {
     GatewayOutput out;
     gateway(region).Receive(now, peer, EncodeRequest(42, body), &out);
     Execute(now, region, &out);
+    if (out.replies.empty() && PriorityOf(body).is_command) {
+      ConsumeWithin(region);
+      gateway(region).Tick(now, &out);
+    }
     if (out.replies.empty()) return std::nullopt;
     EXPECT_EQ(out.replies.size(), 1u);
     EXPECT_EQ(out.replies[0].peer, peer);
@@ -149,6 +154,19 @@ class ThreeRegions {
   core::Instant now = At(1000);
 
  private:
+  // A real region's shards consume each other's intents unasked, and a response may wait for that.
+  void ConsumeWithin(int region) {
+    for (bool is_busy = true; is_busy;) {
+      is_busy = false;
+      for (core::ShardId shard(0); shard.value() < kShards; ++shard) {
+        while (world.ConsumeNext(region, shard)) is_busy = true;
+        world.Finish(region, shard);
+        while (world.Commit(region, shard)) is_busy = true;
+        while (world.Apply(region, world.StreamOf(region, shard))) is_busy = true;
+      }
+    }
+  }
+
   uint64_t next_peer_ = 1;
 };
 
