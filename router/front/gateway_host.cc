@@ -126,6 +126,8 @@ class GatewayHostImpl final : public GatewayHost {
   // A request without a token would be taken for this process's own, so it is not passed on.
   bool RefusesToken(ClientPeer peer, std::string_view bytes) {
     if (security_.tokens == nullptr) return false;
+    // The door counts and refuses a malformed request.
+    if (!NumberOf(bytes) || FateOf(bytes) == RequestFate::kUnreadable) return false;
     const DecodedRequest request = DecodeRequest(bytes);
     if (request.status.ok() && RuleOf(request.body).is_public) return false;
     const Status why =
