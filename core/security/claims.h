@@ -48,6 +48,7 @@ struct TokenLease {
   DeviceNumber device;
   WallMs issued_at{0};
   WallMs expires_at{0};
+  bool ends_with_device = false;  // The request is refused once `device` has been removed.
 };
 
 }  // namespace homeport::core

@@ -9,6 +9,7 @@
 #include "core/messaging/model/chat_rows.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
+#include "core/messaging/model/user_rows.h"
 #include "core/messaging/query/queries.h"
 #include "core/messaging/query/records.h"
 #include "core/messaging/query/visibility.h"
@@ -191,11 +192,7 @@ Status Authorizer::CheckToken(core::Instant now, const core::Claims& claims, con
                                          : "only operators may do this");
   }
 
-  AccessRule named = rule;
-  if (const auto* resolve = std::get_if<ResolveRequest>(&request)) {
-    named.account =
-        core::FindName(store_, config_.shards, resolve->kind, resolve->name).value_or(Uin());
-  }
+  const AccessRule named = Resolved(rule, request);
   ASSIGN_OR_RETURN(lease.user, UserOf(claims, named.account));
   if (const auto account = lease.user != Uin() && UinInText(claims.subject) == lease.user
                                ? core::FindAccount(store_, config_.shards, lease.user)
@@ -205,8 +202,11 @@ Status Authorizer::CheckToken(core::Instant now, const core::Claims& claims, con
   }
   const core::DeviceNumber none;
   lease.device = claims.device != none ? claims.device : rule.device;
+  const auto* change = std::get_if<core::ChangeCommand>(&request);
+  const auto* removal = std::get_if<core::RemoveDevice>(change);
+  // A device that signs out may retry its removal, and revoke its tokens afterwards.
+  lease.ends_with_device = claims.device != none && removal == nullptr && !RevokedBy(request);
   RETURN_IF_ERROR(Recheck(lease));
-  const auto* removal = std::get_if<core::RemoveDevice>(std::get_if<core::ChangeCommand>(&request));
   const core::DeviceNumber device = removal != nullptr ? removal->device : rule.device;
   if (claims.device != none && device != none && device != claims.device) {
     return Status::Refused("the token is for another device");
@@ -216,8 +216,7 @@ Status Authorizer::CheckToken(core::Instant now, const core::Claims& claims, con
           core::RevocationKey(claims.device)) {
     return Status::Refused("the token of a device can revoke only that device");
   }
-  if (claims.device != none &&
-      std::get_if<core::DeleteUser>(std::get_if<core::ChangeCommand>(&request)) != nullptr) {
+  if (claims.device != none && std::get_if<core::DeleteUser>(change) != nullptr) {
     return Status::Refused("the token of a device cannot delete its user");
   }
   // Every other read waits until the rows are there, and so until the revocations are.
@@ -231,7 +230,37 @@ Status Authorizer::CheckToken(core::Instant now, const core::Claims& claims, con
   if (const auto wait = users_.Take(now, key, is_command ? 1 : kReadsPerCommand)) {
     return TooFast(*wait, "this user");
   }
-  return CheckUser(lease.user, named, has_all_rows);
+  RETURN_IF_ERROR(CheckUser(lease.user, named, has_all_rows));
+  const auto* registration = std::get_if<core::RegisterDevice>(change);
+  if (claims.device == none || registration == nullptr) return {};
+  return CheckOwnInstall(*registration, claims.device, has_all_rows);
+}
+
+AccessRule Authorizer::Resolved(AccessRule rule, const RequestBody& request) const {
+  if (const auto* resolve = std::get_if<ResolveRequest>(&request)) {
+    rule.account =
+        core::FindName(store_, config_.shards, resolve->kind, resolve->name).value_or(Uin());
+  }
+  return rule;
+}
+
+Status Authorizer::CheckOwnInstall(const core::RegisterDevice& command, core::DeviceNumber device,
+                                   bool has_all_rows) const {
+  RETURN_IF_ERROR(directory_.ServedHere(command.user));
+  const core::ShardId shard = core::ShardOf(command.user, config_.shards);
+  const core::Counters counters = core::ReadCounters(store_, shard, command.user).counters;
+  // A new install gets the next number. A token may have been issued for that number in advance, or
+  // a failover may have lost the first registration.
+  int number = counters.last_device.value() + 1;
+  for (const core::DevicePosition& known : counters.devices) {
+    const auto row = core::ReadLive(store_, core::DeviceKey(shard, command.user, known.number));
+    const auto registered = row ? core::DecodeDevice(*row) : std::nullopt;
+    if (registered && registered->install == command.install) number = known.number.value();
+  }
+  if (number == device.value()) return {};
+  if (!has_all_rows)
+    return Status::Unavailable("this region has not read all devices yet; try again");
+  return Status::Refused("the token of a device can register only that device");
 }
 
 core::Result<Uin> Authorizer::UserOf(const core::Claims& claims, Uin hint) const {
@@ -302,6 +331,14 @@ Status Authorizer::Recheck(const core::TokenLease& lease) const {
   if (TimeLeft(lease) <= core::Duration(0)) return core::TokenExpired();
   if (lease.user == Uin()) return {};
   if (core::IsDeleted(store_, config_.shards, lease.user)) return UserWasDeleted();
+  if (lease.ends_with_device) {
+    const std::optional<core::Row> row = core::ReadRow(
+        store_,
+        core::DeviceKey(core::ShardOf(lease.user, config_.shards), lease.user, lease.device));
+    if (row && row->deleted) {
+      return core::Unauthenticated(core::Refusal::kRevoked, "the token's device has been removed");
+    }
+  }
   std::optional<int64_t> through = RevokedThrough(lease.user, {});
   if (lease.device != core::DeviceNumber()) {
     through = std::max(through, RevokedThrough(lease.user, lease.device));

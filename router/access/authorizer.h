@@ -50,9 +50,13 @@ class Authorizer {
   // `has_all_rows` says that the region's store is not still catching up after a start.
   Verdict Check(core::Instant now, const Credentials& credentials, const RequestBody& request,
                 bool has_all_rows);
-  // Returns kUnauthenticated if the token has expired or been revoked since it was checked.
+  // Returns kUnauthenticated if the token has expired or been revoked since it was checked, or if
+  // the device to which it is bound has been removed.
   core::Status Recheck(const core::TokenLease& lease) const;
   core::Duration TimeLeft(const core::TokenLease& lease) const;
+
+  // Returns `rule`, with the account filled in if the request looks one up by its name.
+  AccessRule Resolved(AccessRule rule, const RequestBody& request) const;
 
   // Fills in the time of a revocation. Returns kBadRequest if it is malformed.
   core::Status StampRevocation(core::PutRecord* revocation) const;
@@ -65,6 +69,9 @@ class Authorizer {
   // Returns 0 if this region does not know the subject's account.
   core::Result<core::Uin> UserOf(const core::Claims& claims, core::Uin hint) const;
   core::Status CheckUser(core::Uin user, const AccessRule& rule, bool has_all_rows) const;
+  // Refuses a registration that would create or change any other device than `device`.
+  core::Status CheckOwnInstall(const core::RegisterDevice& command, core::DeviceNumber device,
+                               bool has_all_rows) const;
   core::Status CheckWithoutToken(const Credentials& credentials, const AccessRule& rule,
                                  core::Issuer issuer, Verdict* verdict) const;
   bool HasSecret(const Credentials& credentials) const;

@@ -392,6 +392,40 @@ TEST_F(AuthorizerTest, ADevicesTokenRemovesOnlyThatDevice) {
   EXPECT_EQ(Check(removal, tokens_->IssueToUser("bob")), "ok");
 }
 
+TEST_F(AuthorizerTest, ARemovedDevicesTokenCanOnlyFinishSigningOut) {
+  const core::RegisterDevice phone{bob_, 11, "phone"};
+  const core::RemoveDevice removal{bob_, DeviceNumber(1)};
+  const std::string token = DeviceToken("bob", 1);
+  Commit(phone);
+  const core::TokenLease waiting =
+      VerdictOn(SyncOf(bob_), token).lease.value_or(core::TokenLease{});
+  EXPECT_EQ(OutcomeOf(NewAuthorizer().Recheck(waiting)), "ok");
+  Commit(removal);
+  EXPECT_EQ(OutcomeOf(NewAuthorizer().Recheck(waiting)), "revoked");
+  EXPECT_EQ(Check(SyncOf(bob_), token), "revoked");
+  EXPECT_EQ(Check(MessageFrom(bob_), token), "revoked");
+  EXPECT_EQ(Check(ChangeCommand(phone), token), "revoked");
+  EXPECT_EQ(Check(ChangeCommand(removal), token), "ok");
+  EXPECT_EQ(Check(ChangeCommand(core::RevokeTokens(bob_, DeviceNumber(1))), token), "ok");
+  EXPECT_EQ(Ask(SyncOf(bob_, 1), tokens_->IssueToUser("bob")), "BAD_REQUEST")
+      << "a client whose token is not bound learns from this that it must register again";
+}
+
+TEST_F(AuthorizerTest, ADevicesTokenRegistersOnlyItsOwnInstall) {
+  const auto registers = [&](uint16_t device, uint64_t install, int region = kSh) {
+    return Ask(ChangeCommand(core::RegisterDevice{bob_, install, "renamed"}),
+               DeviceToken("bob", device), region);
+  };
+  Commit(core::RegisterDevice{bob_, 11, "phone"});
+  EXPECT_EQ(registers(1, 11), "ok");
+  EXPECT_EQ(registers(1, 22), "forbidden");
+  EXPECT_EQ(registers(2, 11), "forbidden");
+  EXPECT_EQ(registers(3, 22), "forbidden");
+  EXPECT_EQ(registers(2, 22), "ok") << "the token was issued in advance";
+  EXPECT_EQ(registers(2, 33), "forbidden");
+  EXPECT_EQ(registers(3, 33, kHk), "MOVED") << "a stale copy gives no final refusal";
+}
+
 TEST_F(AuthorizerTest, OnlyItsMembersSeeAClosedGroup) {
   const std::string token = tokens_->IssueToUser("bob");
   const std::vector<RequestBody> lookups = {
