@@ -24,6 +24,15 @@ bool IsOneOf(const core::Command& command) {
   return (std::holds_alternative<Kinds>(command) || ...);
 }
 
+// Returns the user whose message the command sends, edits or recalls, or 0. These commands of one
+// user stay in order while any of them is held.
+Uin AuthorOf(const core::Command& command) {
+  if (const auto* message = std::get_if<core::SendMessage>(&command)) return message->from;
+  if (const auto* edit = std::get_if<core::EditMessage>(&command)) return edit->user;
+  if (const auto* recall = std::get_if<core::RecallMessage>(&command)) return recall->user;
+  return {};
+}
+
 ResponseBody UinOf(const core::CommandResult& result) {
   return UinAnswer{result.uin};
 }
@@ -73,7 +82,7 @@ void Gateway::Impl::Submit(const Origin& origin, core::Command command, Instant 
   const ShardId shard = core::ShardOfCommand(command, options.config.shards);
   if (Status late = admission.CheckReady(shard); !late.ok()) return Reply(origin, late);
   const auto* message = std::get_if<core::SendMessage>(&command);
-  const Uin sender = message != nullptr ? message->from : Uin();
+  const Uin sender = AuthorOf(command);
   const auto about = AwaitedWord(sender, stranger);
   if (!about.ok()) return Reply(origin, about.status());
   if (*about) return HoldForWord(origin, **about, sender, std::move(command), came);

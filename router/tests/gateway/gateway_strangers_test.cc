@@ -176,6 +176,23 @@ TEST_F(GatewayNewMemberTest, APostWaitsForTheJoiningThatItHasOvertaken) {
   EXPECT_EQ(Answered(0), Code::kOk);
 }
 
+TEST_F(GatewayNewMemberTest, AnEditAndARecallStayBehindTheirHeldPost) {
+  t_.world.Run(kHk, core::JoinGroup{club_, alice_});
+  Post();
+  const core::ChangeCommand edit = core::EditMessage{alice_, core::ClientMessageId(1), "hello"};
+  const core::ChangeCommand recall = core::RecallMessage{alice_, core::ClientMessageId(1)};
+  t_.gateway(kSh).Receive(t_.now, ClientPeer(5), EncodeRequest(2, edit), &out_);
+  t_.gateway(kSh).Receive(t_.now, ClientPeer(5), EncodeRequest(3, recall), &out_);
+  TellNews();
+  ASSERT_TRUE(out_.commands.empty());
+  t_.world.Settle();
+  TellNews();
+  ASSERT_EQ(out_.commands.size(), 3u);
+  EXPECT_TRUE(std::holds_alternative<core::SendMessage>(out_.commands[0].command));
+  EXPECT_TRUE(std::holds_alternative<core::EditMessage>(out_.commands[1].command));
+  EXPECT_TRUE(std::holds_alternative<core::RecallMessage>(out_.commands[2].command));
+}
+
 TEST_F(GatewayNewMemberTest, WhoHasNotJoinedIsRefusedWhateverOtherNewsComes) {
   Post();
   for (int i = 0; i < 10; ++i) {
