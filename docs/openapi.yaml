@@ -141,7 +141,7 @@ paths:
   /v1/accounts/{owner}/handles:
     get:
       operationId: handles
-      summary: Lists the handles of a user or group
+      summary: Lists the handles of a user or group. With the token of a group's owner, it reads at the group's home
       parameters:
         - {name: owner, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: latest, in: query, description: "Read from the home region instead of the nearest copy", schema: {type: boolean}}
@@ -176,7 +176,7 @@ paths:
   /v1/users/{user}/devices:
     post:
       operationId: register_device
-      summary: Registers a device and returns its number, which is always the same for the same `install`
+      summary: Registers a device and returns its number, which is always the same for the same `install`. A token that is bound to a device can register only that device
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {$ref: "#/components/parameters/Once"}
@@ -188,7 +188,7 @@ paths:
   /v1/users/{user}/devices/{device}:
     delete:
       operationId: remove_device
-      summary: Removes a device, so that messages are no longer kept for it
+      summary: Removes a device, so that messages are no longer kept for it, and tokens that are bound to it are refused
       parameters:
         - {name: user, in: path, required: true, schema: {$ref: "#/components/schemas/Id"}}
         - {name: device, in: path, required: true, schema: {type: integer}}

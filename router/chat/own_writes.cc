@@ -62,15 +62,16 @@ void OwnWrites::AwaitEcho(Instant now, Uin user, Uin group, Resume resume) {
   const auto [first, end] = UnconsumedKeysOf(queue);
   Places places;
   if (const auto last = store_.Last(first, end)) places[queue] = CursorOf(queue, last->first);
-  Await(std::move(places), now + kWaitMax, std::move(resume));
+  Await(std::move(places), IfCutOff::kSkip, now + kWaitMax, std::move(resume));
 }
 
 void OwnWrites::AwaitSent(Instant now, Uin user, Uin with, Resume resume) {
   now_ = now;
-  Await(FindSent(user, with, /*is_way_back=*/false), now + kWaitMax,
-        [this, user, with, resume = std::move(resume)](const Status& arrived) {
+  const IfCutOff if_cut_off = with == Uin() ? IfCutOff::kSkip : IfCutOff::kFail;
+  Await(FindSent(user, with, /*is_way_back=*/false), if_cut_off, now + kWaitMax,
+        [this, user, with, if_cut_off, resume = std::move(resume)](const Status& arrived) {
           if (!arrived.ok()) return resume(arrived);
-          Await(FindSent(user, with, /*is_way_back=*/true), now_ + kWaitMax, resume);
+          Await(FindSent(user, with, /*is_way_back=*/true), if_cut_off, now_ + kWaitMax, resume);
         });
 }
 
@@ -91,7 +92,7 @@ OwnWrites::Places OwnWrites::FindSent(Uin user, Uin with, bool is_way_back) cons
   size_t bytes = 0;
   for (const core::StreamId other : others) {
     const Queue queue = is_way_back ? Queue{other, own} : Queue{own, other};
-    if (IsCutOff(queue)) continue;
+    if (with == Uin() && IsCutOff(queue)) continue;
     const auto [first, end] = UnconsumedKeysOf(queue);
     store_.Scan(first, end, [&](std::string_view key, std::string_view value) {
       const auto pending = value.find(uin_bytes) != std::string_view::npos
@@ -123,16 +124,18 @@ bool OwnWrites::Carries(const core::AddressedIntent& pending, Uin user, Uin with
   return sent && sent->inbox_version == 0 && (with == Uin() || with == sent->to);
 }
 
-void OwnWrites::Await(Places places, Instant deadline, Resume resume) {
+void OwnWrites::Await(Places places, IfCutOff if_cut_off, Instant deadline, Resume resume) {
   std::erase_if(places, [&](const auto& place) {
-    return ConsumedOf(place.first) >= place.second || IsCutOff(place.first);
+    return ConsumedOf(place.first) >= place.second ||
+           (if_cut_off == IfCutOff::kSkip && IsCutOff(place.first));
   });
   if (places.empty()) return resume({});
   if (held_count_ >= kOwnWritesHeldMax || now_ >= deadline) return resume(NotReplicatedYet());
   const auto [queue, cursor] = *places.begin();
+  if (IsCutOff(queue)) return resume(NotReplicatedYet());
   if (held_count_++ == 0) check_at_ = now_ + kCursorsCheckedEvery;
-  held_[queue].emplace(cursor,
-                       Held{deadline, ConsumedOf(queue), std::move(places), std::move(resume)});
+  held_[queue].emplace(
+      cursor, Held{deadline, ConsumedOf(queue), std::move(places), if_cut_off, std::move(resume)});
 }
 
 void OwnWrites::Tick(Instant now) {
@@ -151,7 +154,8 @@ void OwnWrites::Tick(Instant now) {
   }
   std::erase_if(held_, [](const auto& one) { return one.second.empty(); });
   held_count_ -= due.size();
-  for (Held& held : due) Await(std::move(held.remaining), held.deadline, std::move(held.resume));
+  for (Held& held : due)
+    Await(std::move(held.remaining), held.if_cut_off, held.deadline, std::move(held.resume));
 }
 
 std::optional<Instant> OwnWrites::NextDeadline() const {

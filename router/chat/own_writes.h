@@ -7,6 +7,7 @@
 // It does no I/O and reads no clock. Not thread safe.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -37,7 +38,9 @@ class OwnWrites {
   // At a group's home: waits until the user's home has what the group has sent it so far.
   void AwaitEcho(core::Instant now, core::Uin user, core::Uin group, Resume resume);
   // At the user's home: waits until the views show what the user has sent to `with` so far, or to
-  // anybody if that is 0.
+  // anybody if that is 0. If a message to `with` is stuck at a consumer that is cut off, the result
+  // is kUnavailable. A wait for anybody skips such messages, so that one conversation cannot make
+  // all others unavailable.
   void AwaitSent(core::Instant now, core::Uin user, core::Uin with, Resume resume);
 
   // Call this when entries have been applied, and at the deadline.
@@ -52,10 +55,12 @@ class OwnWrites {
     auto operator<=>(const Queue&) const = default;
   };
   using Places = std::map<Queue, core::Cursor>;
+  enum class IfCutOff : uint8_t { kSkip, kFail };
   struct Held {
     core::Instant deadline;
     core::Cursor consumed_at_start;
     Places remaining;
+    IfCutOff if_cut_off;
     Resume resume;
   };
 
@@ -68,7 +73,7 @@ class OwnWrites {
   // or on its way back from a group.
   Places FindSent(core::Uin user, core::Uin with, bool is_way_back) const;
   bool Carries(const core::AddressedIntent& pending, core::Uin user, core::Uin with) const;
-  void Await(Places places, core::Instant deadline, Resume resume);
+  void Await(Places places, IfCutOff if_cut_off, core::Instant deadline, Resume resume);
 
   const core::ClusterConfig& config_;
   const core::Incarnation self_;

@@ -100,8 +100,11 @@ class Stream final : public OpenStream, public std::enable_shared_from_this<Stre
       // Signals live at the other party's home, where the client has no reason to go.
       const bool is_signal = std::holds_alternative<SignalsRequest>(ask.request) ||
                              std::holds_alternative<TypingRequest>(ask.request);
+      // The same holds for a group's handles, which its owner reads at the group's home.
+      const auto* handles = std::get_if<HandlesOfRequest>(&ask.request);
+      const bool is_forwarded = is_signal || (handles != nullptr && !handles->latest);
       numbers_[ask.token] =
-          hub_->Ask(ask.request, is_signal ? WhenMoved::kForward : WhenMoved::kTell,
+          hub_->Ask(ask.request, is_forwarded ? WhenMoved::kForward : WhenMoved::kTell,
                     AnswerTo(ask.token), {session_.bearer_token(), place_->client(), ask.deadline});
     }
     for (auto& [token, account] : out.creations) {

@@ -244,9 +244,9 @@ bool Admission::IsSilent(Incarnation region) const {
 Status Admission::CheckKnowsMembers(Uin group) const {
   const Incarnation home = directory_.Home(group).home;
   if (options_.config.FindRegion(home) == nullptr || !IsSilent(home)) return {};
-  return Status::Unavailable(fmt::format(
-      "the user is not known to be a member of group {}, whose home {} does not respond; try again",
-      group.value(), directory_.RegionName(home)));
+  // An outsider may get this too, so it reveals neither the group's uin nor its home.
+  return Status::Unavailable(
+      "the group's home does not respond, and this region's copy may be behind; try again");
 }
 
 Status Admission::ServesLatest(Uin uin) {

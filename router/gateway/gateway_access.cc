@@ -33,7 +33,8 @@ bool Gateway::Impl::Authorize(const Origin& origin, const core::Caller* caller,
   if (const AccessRule rule = RuleOf(request->body);
       status.code() == core::Code::kRefused &&
       (rule.users == AccessRule::Users::kIfMember || rule.users == AccessRule::Users::kIfVisible)) {
-    if (Status unsure = admission.CheckKnowsMembers(rule.account); !unsure.ok()) status = unsure;
+    const core::Uin group = authorizer.Resolved(rule, request->body).account;
+    if (Status unsure = admission.CheckKnowsMembers(group); !unsure.ok()) status = unsure;
   }
   Reply(origin, status);
   // A refusal must stay cheap, so a node does not run it again after a barrier.

@@ -78,6 +78,43 @@ def reads_after_joining(cluster):
         same(set(cats("members", group=team)["members"]), {ann.uin, ben.uin, cat.uin})
 
 
+def reads_during_cut(cluster):
+    """A read that would miss a write gets a retryable error. The other reads are served."""
+    (ann, hers), (ben, his) = sign_up(cluster, "ann"), sign_up(cluster, "ben", "hk")
+    busy, quiet = (found_group(cluster, ben, ann, home="hk") for _ in range(2))
+    new = found_group(cluster, ben, home="hk")
+    reads = {"find": {"kind": "group", "name": new.name}, "messages": {"user": ann, "with_": busy}}
+    cluster.cut()
+    try:
+        his("add_member", group=new, by=ben, user=ann)
+        hers.send(ann, "stuck", group=busy)
+        hers.send(ann, "direct", to=ben)
+        becomes(lambda: hers.attempt("show", {"uin": new})[0], 503)
+        same(texts(hers.history(ann, quiet)), [])
+        same(texts(hers.history(ann, ben)), ["direct"])
+        same(hers.overview(ann)[0], (ben.name, 0, "direct"))
+        same([hers.attempt(*read)[0] for read in reads.items()], [503, 503])
+    finally:
+        cluster.heal()
+    same(texts(hers.history(ann, busy)), ["stuck"])
+    cluster.settle()
+    same(hers("find", **reads["find"])["account"]["uin"], new.uin)
+
+
+def own_group_handle(cluster):
+    """A group's owner sees its new handle at once, although the group has another home."""
+    ann, hers = sign_up(cluster, "ann")
+    team = found_group(cluster, ann, home="hk")
+    abroad = cluster.client("hk", token=hers.token)
+    socket = cluster.websocket("sh", token=hers.token)
+    claim = abroad("reserve_handle", owner=team, name="harbour")
+    with slow_replication(cluster), contextlib.closing(socket):
+        abroad("take_handle", owner=team, name="harbour", claim=claim["claim"],
+               proof=claim["proof"])
+        pages = [hers("handles", owner=team), socket.ask("handles", {"owner": team.uin})["handles"]]
+    same([[one["name"] for one in page["names"]] for page in pages], [["harbour"]] * 2)
+
+
 def recall_after_move(cluster):
     """Ann has no device, so her views rest on the copies of her recipients, one of whom moves."""
     ann, hers = sign_up(cluster, "ann", devices=0)
@@ -194,4 +231,4 @@ def other_device(cluster):
 if __name__ == "__main__":
     c.main((post_before_leaving, reads_after_joining, recall_after_move, edit_after_removal,
             title_after_removal, late_push, recall_while_away, typing_across_block, other_device,
-            own_groups), wan=True)
+            own_group_handle, own_groups, reads_during_cut), wan=True)
