@@ -252,9 +252,10 @@ class Cluster:
 
     # ---- monitoring
 
-    def fetch(self, address, path, cert=None):
+    def fetch(self, address, path, cert=None, timeout=30):
         """Returns the status and text of a monitoring page. Without a server the status is None."""
-        with contextlib.closing(self.api(address, None, cert, timeout=30).connection) as connection:
+        connection = self.api(address, None, cert, timeout=timeout).connection
+        with contextlib.closing(connection):
             try:
                 connection.request("GET", path)
                 response = connection.getresponse()

@@ -33,8 +33,8 @@ class DockerBackend(backend_process.ProcessBackend):
     name = "docker"
     project = "homeport-scenario"
 
-    def __init__(self, root, scenario, upgrade_from=None):
-        super().__init__(root, scenario)
+    def __init__(self, cluster, scenario, upgrade_from=None):
+        super().__init__(cluster, scenario)
         self.upgrade_from = upgrade_from
         self.overlay = overlay.of(scenario, REGIONS, bool(upgrade_from))
         self.containers = {}  # name -> id, once they are made
@@ -76,16 +76,13 @@ class DockerBackend(backend_process.ProcessBackend):
         self.compose("up", "-d", "--scale", "prometheus=0")
         self.find_containers()
         # The containers' addresses are reached from here, so the command line of this machine serves.
-        self.config = os.path.join(self.data, "cluster.toml")
-        with open(self.config, "wb") as file:
-            file.write(self.docker("exec", "-u", "root", self.containers["wan"], "cat", f"{overlay.CONFIG}/cluster.toml"))
-        with open(self.config, "rb") as file:
-            self.regions = {region["name"]: region for region in tomllib.load(file)["region"]}
+        self.config.write_bytes(self.docker("exec", "-u", "root", self.containers["wan"], "cat", f"{overlay.CONFIG}/cluster.toml"))
+        self.read_regions()
         if self.scenario.secure:
             for directory in ("certs", "etcd"):
                 source = f"{self.containers['wan']}:{overlay.CONFIG}/{directory}"
                 self.docker("cp", source, self.data)
-        self.open_access()
+        self.cluster.service = self.token("--service")
         control = re.search(rb'control = "[^"]+:(\d+)"', self.docker("exec", self.containers["wan"], "cat", f"{overlay.CONFIG}/wan.toml"))
         emulator, gateway = ("1.2", "{}.14") if self.scenario.nodes else ("11.2", "{}1.12")
         self.wan = wan.Wan(f"{NET}.{emulator}:{control[1].decode()}")
@@ -194,8 +191,7 @@ class DockerBackend(backend_process.ProcessBackend):
         # overlay.networks derives from these an address that is free in the coordination network.
         others = [{"gateway": f"tcp://{host}:7100", "http": f"{host}:7101", "api": f"{host}:7102"}
                   for host in (f"{subnet}.18", f"{subnet}.22")]
-        with open(self.config) as file:
-            text = file.read()
+        text = self.config.read_text()
         ports = itertools.count(max(map(int, re.findall(r'via = ".*:(\d+)"', text))) + 1)
         text = self.configure_nodes(text, region, store, others,
                                     lambda via: f"{via.rsplit(':', 1)[0]}:{next(ports)}")
@@ -264,11 +260,9 @@ class DockerBackend(backend_process.ProcessBackend):
         self.write_config(f"clock-{region}", f"{seconds:+d}\n")
 
     def rejoin(self, region, source):
-        with open(self.config) as file:
-            text, former = next_life.begin(file.read(), region, elsewhere)
+        text, former = next_life.begin(self.config.read_text(), region, elsewhere)
         text = next_life.add_paths(text, region, former, elsewhere)
-        with open(self.config, "w") as file:
-            file.write(text)
+        c.replace_file(self.config, text)
         self.write_config("cluster.toml", text)
         dead = [name for name in overlay.processes(region) if not name.endswith("-gateway")]
         self.collect_logs({name.replace(region, former, 1): self.containers[name] for name in dead})
@@ -278,7 +272,7 @@ class DockerBackend(backend_process.ProcessBackend):
         self.create_certificates()
         services = overlay.add_lives(self.overlay, (regions[region], regions[former]), region, source)
         self.former.append(former)
-        self.regions = {name: one for name, one in regions.items() if name not in self.former}
+        self.read_regions()
         # They read the configuration at their start. One after the other, so that clients find a door.
         others = [self.containers[name] for name in ["wan", *self.regions, *self.gateway_apis] if name != region]
         self.docker("restart", "-t", "3", *others)

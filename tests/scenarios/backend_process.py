@@ -1,24 +1,19 @@
 """The cluster as processes of this machine, each started, killed and stopped by its name: sh, sh-replica-1, wan,
 coordinator, and in a region with nodes sh-node-1 and sh-store."""
 
-import json
 import os
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import threading
 import time
-import tomllib
 from collections.abc import Callable
 
-import access
 import harness as c
 from harness import disks
 import next_life
 import nodes
-from harness import wan
 from scenario import REGIONS
 
 DISK_MIB = 600  # of a replica whose disk is to become full
@@ -27,28 +22,17 @@ TOKEN_SECONDS = 7 * 24 * 3600  # No token expires during a run, whatever the clo
 FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
 
 
-def free_ports(count):
-    """Below those that the system gives to outgoing connections."""
-    free = []
-    for port in range(9200, 20000):
-        if len(free) == count:
-            return free
-        with socket.socket() as probe:
-            if probe.connect_ex(("127.0.0.1", port)) != 0:
-                free.append(port)
-    raise AssertionError("no free ports")
-
-
 class ProcessBackend:
     name = "process"
 
-    def __init__(self, root, scenario, upgrade_from=None):
+    def __init__(self, cluster, scenario, upgrade_from=None):
+        self.cluster = cluster
         self.bin = os.environ["HOMEPORT_BIN"]
         self.old_bin = upgrade_from or self.bin  # of processes that were not started again yet
         self.upgraded = set()
-        self.root = root
-        self.data = os.path.join(root, "data")
-        self.logs = os.path.join(root, "logs")
+        self.root, self.data, self.config = cluster.root, cluster.data, cluster.config_file
+        self.homeport, self.wan = cluster.attempt, cluster.wan
+        self.logs = os.path.join(self.root, "logs")
         self.scenario = scenario
         self.regions = {}  # as in cluster.toml, once there is one
         self.children = {}  # name -> Popen
@@ -63,27 +47,17 @@ class ProcessBackend:
         self.stopping = threading.Event()
         self.watcher = threading.Thread(target=self.watch, daemon=True)
         self.mounts = []
-        self.access = access.Access()
 
     # ---- life
 
     def start(self):
         os.makedirs(self.logs)
-        shape = ["--nodes", str(self.scenario.nodes)] if self.scenario.nodes else []
-        if self.scenario.secure:
-            shape.append("--secure")
-        made = subprocess.run([f"{self.old_bin}/homeport", "init", "--data", self.data, "--wan",
-                               *shape], capture_output=True, timeout=60)
+        init = self.cluster.command(["init", *self.cluster.shape])
+        made = subprocess.run(init, executable=f"{self.old_bin}/homeport", capture_output=True, timeout=60)
         c.check(made.returncode == 0, f"homeport init: {made.stderr.decode()}")
-        self.config = os.path.join(self.data, "cluster.toml")
-        with open(self.config) as file:
-            text = file.read()
-        with open(self.config, "w") as file:
-            file.write("".join(f"{key} = {json.dumps(value)}\n" for key, value in self.scenario.cluster.items()) + text)
-        with open(self.config, "rb") as file:
-            self.regions = {region["name"]: region for region in tomllib.load(file)["region"]}
-        self.wan = wan.of(self)
-        self.open_access()
+        self.cluster.set_keys(**self.scenario.cluster)
+        self.read_regions()
+        self.cluster.service = self.token("--service")
         for fault in self.scenario.faults:
             if fault.do == "fill_disk":
                 for name in fault.target:
@@ -91,11 +65,15 @@ class ProcessBackend:
         for fault in self.scenario.faults:
             if fault.do == "clock":
                 self.set_clock(fault.command.split()[0], 0)
-        self.gateway_apis = {name: f"127.0.0.1:{port}" for name, port in zip(self.gateways, free_ports(len(self.gateways)))}
+        self.gateway_apis = {name: f"127.0.0.1:{port}" for name, port in zip(self.gateways, c.free_ports(len(self.gateways)))}
         for name in self.names():
             self.launch(name)
         self.watcher.start()
         self.wait_ready()
+
+    def read_regions(self) -> None:
+        self.regions = {one["name"]: one for one in self.cluster.config()["region"]
+                        if one["name"] not in self.former}
 
     def wait_ready(self, seconds=60):
         for region in self.regions.values():
@@ -144,37 +122,30 @@ class ProcessBackend:
         for path in self.mounts:
             subprocess.run(["umount", "-l", path], capture_output=True)
 
-    def remove_data(self):
-        shutil.rmtree(self.data, ignore_errors=True)
-
     # ---- certificates and tokens
 
-    def open_access(self) -> None:
-        """Makes the runner trust a secure cluster's CA, and gives it a service token."""
-        if self.scenario.secure:
-            self.access = access.Access(f"{self.data}/certs/ca.crt", self.token("--service"))
-
-    def token(self, *holder: str) -> str:
-        """Returns a token for these options of `homeport token`, or "" in a plain cluster."""
+    def token(self, *holder: str) -> str | None:
+        """Returns a token for these options of `homeport token`, or None in a plain cluster."""
         if not self.scenario.secure:
-            return ""
+            return None
         # A region refuses a token from its future, so the issuer has the earliest clock of the run.
         offset = min([0, *(int(fault.command.split()[1]) for fault in self.scenario.faults
                            if fault.do == "clock")])
         command = ["token", *holder, "--ttl", str(TOKEN_SECONDS)]
-        return (self.run_with_clock(offset, command) if offset else self.must(*command)).strip()
+        return (self.run_with_clock(offset, command) if offset
+                else self.cluster.run(*command).decode()).strip()
 
     def run_with_clock(self, offset: int, command: list[str]) -> str:
         """Returns the output of a `homeport` command whose clock is wrong by `offset` seconds."""
         return subprocess.run(
-            [f"{self.bin}/homeport", *command, "--config", self.config], stdout=subprocess.PIPE,
+            self.cluster.command(command), stdout=subprocess.PIPE,
             env=os.environ | {"LD_PRELOAD": FAKETIME, "FAKETIME": f"{offset:+d}"},
             text=True, timeout=60, check=True).stdout
 
     def create_certificates(self) -> None:
         """Issues the certificates of the processes that were added to cluster.toml."""
         if self.scenario.secure:
-            self.must("cert", "create")
+            self.cluster.run("cert", "create")
 
     # ---- processes
 
@@ -283,11 +254,10 @@ class ProcessBackend:
 
     def convert(self, region: str) -> None:
         """Replaces the region's daemon with three nodes, and waits until all are ready."""
-        with open(self.config) as file:
-            text = file.read()
+        text = self.config.read_text()
         # A process that is down has no listener, but its ports are not free.
         taken = set(re.findall(r"127\.0\.0\.1:\d+", text)) | set(self.gateway_apis.values())
-        candidates = (f"127.0.0.1:{port}" for port in free_ports(len(taken) + 12))
+        candidates = (f"127.0.0.1:{port}" for port in c.free_ports(len(taken) + 12))
         free = (address for address in candidates if address not in taken)
         store = {"kind": "embedded", "endpoints": [f"tcp://{next(free)}"], "http": next(free)}
         others = [{"gateway": f"tcp://{next(free)}", "http": next(free), "api": next(free)}
@@ -310,10 +280,8 @@ class ProcessBackend:
         """Adds nodes to cluster.toml and returns its text. Node 1 gets the daemon's addresses."""
         first = {key: self.regions[region][key] for key in ("gateway", "http", "api")}
         text = nodes.add_to_config(text, region, store, [first, *others], vias)
-        with open(self.config + ".new", "w") as file:
-            file.write(text)
-        os.rename(file.name, self.config)
-        self.regions = {one["name"]: one for one in tomllib.loads(text)["region"]}
+        c.replace_file(self.config, text)
+        self.read_regions()
         return text
 
     def finish_conversion(self) -> None:
@@ -334,20 +302,17 @@ class ProcessBackend:
 
     def rejoin(self, region, source):
         """`region`, which was taken over, begins anew with what `source` has; its former life gives out what only it had."""
-        ports = iter(free_ports(9))
+        ports = iter(c.free_ports(9))
 
         def elsewhere(text):
             return re.sub(r"(127\.0\.0\.1):\d+", lambda found: f"{found[1]}:{next(ports)}", text)
 
-        with open(self.config) as file:
-            text, former = next_life.begin(file.read(), region, elsewhere)
-        with open(self.config, "w") as file:
-            file.write(text)
+        text, former = next_life.begin(self.config.read_text(), region, elsewhere)
+        c.replace_file(self.config, text)
         self.create_certificates()
-        made = self.homeport("region", "make", region, "--from", source)
-        c.check(made.returncode == 0, made.stderr)
+        self.cluster.run("region", "make", region, "--from", source, timeout=300)
         self.former.append(former)
-        self.regions = {one["name"]: one for one in tomllib.loads(text)["region"] if one["name"] not in self.former}
+        self.read_regions()
         lives = [name for name in self.regions if name != region]
         for name in self.names():
             if name.startswith(region):
@@ -364,9 +329,7 @@ class ProcessBackend:
         return os.path.join(self.root, f"clock-{region}")
 
     def set_clock(self, region, seconds):
-        with open(self.clock_file(region) + ".new", "w") as file:
-            file.write(f"{seconds:+d}\n")
-        os.rename(file.name, self.clock_file(region))
+        c.replace_file(self.clock_file(region), f"{seconds:+d}\n")
 
     def environment(self, name):
         clock = self.clock_file(re.sub(r"-(replica|node)-\d+$", "", name))
@@ -438,19 +401,8 @@ class ProcessBackend:
         return addresses
 
     def answers(self, address, path):
-        return self.access.page(address, path)
-
-    def run_program(self, program, *args, timeout=300):
-        return subprocess.run([f"{self.bin}/{program}", *args], capture_output=True, timeout=timeout)
-
-    def homeport(self, *args, timeout=300):
-        return self.run_program("homeport", *args, "--config", self.config, timeout=timeout)
-
-    def must(self, *args: str) -> str:
-        """Returns the output of a `homeport` command, and raises AssertionError if it fails."""
-        done = self.homeport(*args)
-        c.check(done.returncode == 0, f"homeport {' '.join(args)}: {done.stderr.decode()}")
-        return done.stdout.decode()
+        status, page = self.cluster.fetch(address, path, timeout=2)
+        return page if status == 200 else None
 
     def collect_logs(self):
         """They are there already."""

@@ -19,7 +19,7 @@ def home_of(backend, region, user):
     def at_home():
         nonlocal region
         try:
-            status, answer = backend.access.gateway(backend.api(region), forward=False).post("/v1/sync", {"user": user, "snapshot": ""})
+            status, answer = backend.cluster.api(backend.api(region), forward=False).post("/v1/sync", {"user": user, "snapshot": ""})
         except OSError:  # it died for good: others know who goes on for it
             region = next(other for other in backend.regions if other != region)
             return False
@@ -28,7 +28,7 @@ def home_of(backend, region, user):
         return status == 200
 
     c.wait_for(f"{user} is served", at_home)
-    return backend.access.gateway(backend.api(region))
+    return backend.cluster.api(backend.api(region))
 
 
 def inbox(home, user):
@@ -56,7 +56,7 @@ def records(home, user):
 
 def read_in(backend, region, user):
     """(inbox, records) of a user who was moved to that region, from its own rows."""
-    door = backend.access.gateway(backend.api(region), forward=False)
+    door = backend.cluster.api(backend.api(region), forward=False)
     c.wait_for(f"{user} is served in {region}",
                lambda: door.post("/v1/sync", {"user": user, "snapshot": ""})[0] == 200)
     return inbox(door, user), records(door, user)

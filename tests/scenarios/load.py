@@ -11,6 +11,8 @@ import string
 import threading
 import time
 
+from harness import api
+
 # In which a compressor finds nothing, or the lines would carry next to nothing.
 NOISE = "".join(random.Random(1).choices(string.ascii_letters + string.digits + "-_", k=1 << 20))
 TABLE = "notes"
@@ -47,7 +49,7 @@ class Op:
 class Client(threading.Thread):
     """One user: one message after the other, each until it is acknowledged, under one id."""
 
-    def __init__(self, load, region, name, user, seed, number=0, token=""):
+    def __init__(self, load, region, name, user, seed, number=0, token=None):
         super().__init__(daemon=True)
         self.load = load
         self.born = region
@@ -121,8 +123,8 @@ class Client(threading.Thread):
         try:
             if self.connection is None:
                 doors = self.load.backend.doors(self.at)
-                self.connection = self.load.backend.access.gateway(
-                    doors[self.door % len(doors)], self.token, ANSWER_SECONDS, forward=False)
+                self.connection = self.load.backend.cluster.api(
+                    doors[self.door % len(doors)], self.token, timeout=ANSWER_SECONDS, forward=False)
             status, answer = self.connection.request(method, path, body)
         except (OSError, http.client.HTTPException):
             self.try_next_door()
@@ -171,11 +173,10 @@ class Load:
         self.stop = threading.Event()
         self.began = self.ended = None
         self.give_up = float("inf")
-        create = backend.access.create
-        self.users = [(region, create(backend.api(region), "user", f"user-{region}-{number}"), f"user-{region}-{number}")
+        self.users = [(region, api.create(backend.cluster.api(region), "user", f"user-{region}-{number}"), f"user-{region}-{number}")
                       for region in regions for number in range(scenario.users)]
-        self.group = create(backend.api(regions[-1]), "group", "all")
-        home = backend.access.gateway(backend.api(regions[-1]))
+        home = backend.cluster.api(regions[-1])
+        self.group = api.create(home, "group", "all")
         for _, user, _ in self.users:
             home.must("POST", f"/v1/groups/{self.group}/join", {"user": user})
         self.clients = [Client(self, region, name, user, f"{seed}-{user}", number,

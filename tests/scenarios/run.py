@@ -320,9 +320,9 @@ def run_one(scenario, options):
     folder = os.path.join(options.out, scenario.name)
     shutil.rmtree(folder, ignore_errors=True)
     os.makedirs(folder)
-    root = tempfile.mkdtemp(prefix="homeport-scenario-", dir=os.environ.get("HOMEPORT_TMP"))
-    more = {"upgrade_from": options.upgrade_from} if options.upgrade_from else {}
-    backend = BACKENDS[kind](root, scenario, **more)
+    cluster = c.Cluster(",".join(sc.REGIONS), nodes=scenario.nodes, secure=scenario.secure, shards=8,
+                        wan=True, create=False, on_disk=True)
+    backend = BACKENDS[kind](cluster, scenario, options.upgrade_from)
     security = "secure" if scenario.secure else "plain"
     print(f"== {scenario.name}, {AS[kind]}, {security}: {scenario.what}", flush=True)
     findings = ["it did not come to its end"]
@@ -339,7 +339,7 @@ def run_one(scenario, options):
             backend.stop()
         if findings:
             shutil.copytree(backend.logs, os.path.join(folder, "logs"), dirs_exist_ok=True)
-        shutil.rmtree(root, ignore_errors=True)
+        shutil.rmtree(cluster.root, ignore_errors=True)
     for finding in findings:
         print(f"     {finding}")
     if scenario.finding:

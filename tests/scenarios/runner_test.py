@@ -2,6 +2,7 @@
 
 import glob
 import os
+import shutil
 import socket
 import tempfile
 import threading
@@ -13,9 +14,9 @@ from unittest import mock
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 
-import access  # noqa: E402
 import backend_docker  # noqa: E402
 import check  # noqa: E402
+import harness  # noqa: E402
 import next_life  # noqa: E402
 import nodes  # noqa: E402
 import overlay  # noqa: E402
@@ -26,6 +27,12 @@ import scenario as sc  # noqa: E402
 import table  # noqa: E402
 from backend_docker import elsewhere  # noqa: E402
 from load import Client, Load, Op  # noqa: E402
+
+
+def empty_cluster(test):
+    cluster = harness.Cluster(create=False, secure=False)
+    test.addCleanup(shutil.rmtree, cluster.root)
+    return cluster
 
 
 def a_load():
@@ -245,7 +252,8 @@ class SamplerTest(unittest.TestCase):
                     client.sendall(b"HTTP/1.0 200 OK\r\nContent-Length: 9\r\n\r\nab")
             thread = threading.Thread(target=answer)
             thread.start()
-            self.assertIsNone(access.Access().page(f"127.0.0.1:{server.getsockname()[1]}", "/metrics"))
+            backend = run.backend_process.ProcessBackend(empty_cluster(self), sc.random_mix(1, 60))
+            self.assertIsNone(backend.answers(f"127.0.0.1:{server.getsockname()[1]}", "/metrics"))
             thread.join()
 
     def test_late(self):
@@ -434,10 +442,11 @@ class SecurityTest(unittest.TestCase):
                                  given)
 
     def test_a_user_sends_its_own_token_and_not_that_of_the_service(self) -> None:
-        cluster = access.Access(service_token="service")
-        self.assertEqual(cluster.gateway("h:1", "user").always, {"Authorization": "Bearer user"})
-        self.assertEqual(cluster.gateway("h:1").always, {"Authorization": "Bearer service"})
-        self.assertEqual(access.Access().gateway("h:1").always, {})
+        cluster = empty_cluster(self)
+        self.assertEqual(cluster.api("h:1").always, {})
+        cluster.service = "service"
+        self.assertEqual(cluster.api("h:1", "user").always, {"Authorization": "Bearer user"})
+        self.assertEqual(cluster.api("h:1").always, {"Authorization": "Bearer service"})
 
 
 class NodesTest(unittest.TestCase):
@@ -469,7 +478,7 @@ class NodesTest(unittest.TestCase):
 
     def test_a_zone_is_killed_with_one_command(self) -> None:
         with mock.patch.object(backend_docker.DockerBackend, "docker") as docker:
-            backend = backend_docker.DockerBackend("", self.read())
+            backend = backend_docker.DockerBackend(empty_cluster(self), self.read())
             backend.containers = {name: name for name in (
                 *overlay.processes("sh", with_nodes=True), *nodes.etcd_members("sh"))}
             backend.kill("sh-zone-a")
@@ -479,11 +488,11 @@ class NodesTest(unittest.TestCase):
                           ("pause", "sh-node-2", "sh-replica-2", "sh-etcd-2")])
 
     def test_the_embedded_regional_store_is_in_no_zone(self) -> None:
-        backend = run.backend_process.ProcessBackend("", self.read())
+        backend = run.backend_process.ProcessBackend(empty_cluster(self), self.read())
         self.assertEqual(backend.members("hk-zone-c"), ["hk-node-3", "hk-replica-3"])
 
     def test_clients_know_all_nodes_and_the_gateway(self) -> None:
-        backend = run.backend_process.ProcessBackend("", self.read())
+        backend = run.backend_process.ProcessBackend(empty_cluster(self), self.read())
         backend.regions = {"sh": {"api": "1", "node": [{"api": api} for api in "123"]}}
         backend.gateway_apis = {name: name for name in backend.gateways}
         self.assertEqual(backend.doors("sh"), ["1", "2", "3", "sh-gateway"])
