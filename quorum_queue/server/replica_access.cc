@@ -10,14 +10,18 @@ namespace {
 
 using core::Role;
 
-// Opening a stream fences its writer and completes the entries that it left. A peer that may do
-// this can also rewrite the end of the stream.
+bool IsOpenEntry(const EntryRun& run) {
+  return run.count() == 1 && run.sizes.front() == 0;
+}
+
+// Opening a stream fences its writer, completes the entries that it left, and commits them with one
+// empty entry. A peer that may do this can also rewrite the end of the stream.
 bool IsPartOfFencing(const ReplicaRequest& request) {
   const auto* fill = std::get_if<Fill>(&request);
   const auto* append = std::get_if<Append>(&request);
   return std::holds_alternative<Fence>(request) ||
          (fill != nullptr && fill->run.epoch < fill->epoch) ||
-         (append != nullptr && append->run.empty());
+         (append != nullptr && (append->run.empty() || IsOpenEntry(append->run)));
 }
 
 bool IsAllowed(const ReplicaAccess& access, const core::PeerIdentity& peer,

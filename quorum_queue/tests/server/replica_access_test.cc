@@ -21,10 +21,11 @@ Fill FillOfEpoch(uint64_t run_epoch) {
   return fill;
 }
 
-Append AppendOfAnEntry() {
+Append AppendOfSizes(std::vector<uint32_t> sizes) {
   Append append;
   append.epoch = WriterEpoch(5);
-  append.run = FillOfEpoch(5).run;
+  append.run.epoch = append.epoch;
+  append.run.sizes = std::move(sizes);
   return append;
 }
 
@@ -36,10 +37,13 @@ std::vector<std::pair<ReplicaRequest, std::string>> RequestsAndRights() {
           {Read{}, "read"},
           {Fence{}, "fence"},
           {Append{}, "fence"},
+          {AppendOfSizes({0}), "fence"},  // The entry with which a writer opens a stream.
           {FillOfEpoch(4), "fence"},
           // Entries of the fencer's own epoch are new ones, whichever request brings them.
           {FillOfEpoch(5), "write"},
-          {AppendOfAnEntry(), "write"},
+          {AppendOfSizes({1}), "write"},
+          {AppendOfSizes({0, 1}), "write"},
+          {AppendOfSizes({0, 0}), "write"},
           {Trim{}, "write"},
           {Recover{}, "write"},
           {Restore{}, "write"},
