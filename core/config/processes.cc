@@ -22,19 +22,15 @@ std::string HostOfAddress(std::string_view address) {
   return where ? where->host : "";
 }
 
-template <class Daemon>
-ProcessInfo NodeProcess(const RegionConfig& region, uint8_t number, const Daemon& daemon) {
-  const auto listened = [](const std::string& own, const std::string& advertised) {
-    return own.empty() ? advertised : own;
-  };
+ProcessInfo NodeProcess(const RegionConfig& region, const NodeConfig& configured) {
+  const NodeConfig node = WithListenAddresses(region, configured);
   return {Role::kNode,
           region.DirectoryName(),
-          number,
-          daemon.gateway,
-          daemon.http,
-          daemon.api,
-          {listened(daemon.gateway_listen, daemon.gateway),
-           listened(daemon.http_listen, daemon.http), listened(daemon.api_listen, daemon.api)}};
+          node.number,
+          node.gateway,
+          node.http,
+          node.api,
+          {node.gateway_listen, node.http_listen, node.api_listen}};
 }
 
 void AddCoordinator(const CoordinationConfig& store, const std::string& region,
@@ -60,14 +56,24 @@ PeerIdentity ProcessInfo::IdentityIn(const ClusterConfig& config) const {
   return {config.cluster, region, role, Name()};
 }
 
+NodeConfig WithListenAddresses(const RegionConfig& region, NodeConfig node) {
+  if (node.gateway_listen.empty())
+    node.gateway_listen = node.gateway == region.gateway ? region.ListenGateway() : node.gateway;
+  if (node.http_listen.empty())
+    node.http_listen = node.http == region.http ? region.ListenHttp() : node.http;
+  if (node.api_listen.empty())
+    node.api_listen = node.api == region.api ? region.ListenApi() : node.api;
+  return node;
+}
+
 std::vector<ProcessInfo> ProcessesOf(const ClusterConfig& config) {
   std::vector<ProcessInfo> processes;
   AddCoordinator(config.coordination, "", &processes);
   for (const RegionConfig& region : config.regions) {
-    if (region.nodes.empty()) processes.push_back(NodeProcess(region, 0, region));
-    for (const NodeConfig& node : region.nodes) {
-      processes.push_back(NodeProcess(region, node.number, node));
+    if (region.nodes.empty()) {
+      processes.push_back(NodeProcess(region, {0, "", region.gateway, region.http, region.api}));
     }
+    for (const NodeConfig& node : region.nodes) processes.push_back(NodeProcess(region, node));
     for (size_t i = 0; i < region.replicas.size(); ++i) {
       const ReplicaConfig& replica = region.replicas[i];
       processes.push_back({Role::kReplica,

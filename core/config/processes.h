@@ -26,6 +26,11 @@ struct ProcessInfo {
   PeerIdentity IdentityIn(const ClusterConfig& config) const;
 };
 
+// Returns the node with each `*_listen` set to the address on which it listens. A node that has
+// taken over an address of the region listens where the region's daemon did, unless it has a key of
+// its own.
+NodeConfig WithListenAddresses(const RegionConfig& region, NodeConfig node);
+
 std::vector<ProcessInfo> ProcessesOf(const ClusterConfig& config);
 
 // Returns the hosts by which HTTPS clients may reach the process.

@@ -7,6 +7,8 @@
 #include <fstream>
 #include <vector>
 
+#include "core/config/processes.h"
+
 namespace homeport::core {
 namespace {
 
@@ -364,6 +366,25 @@ TEST(ConfigTest, KeepsListenAddressesWhenItIsWrittenAgain) {
   EXPECT_EQ(region.ListenHttp(), region.http);
   EXPECT_EQ(region.api_url, "https://sh.chat.example");
   EXPECT_EQ(region.replicas[1].ListenHttp(), "0.0.0.0:3");
+}
+
+TEST(ConfigTest, ANodeIsExposedByTheListenAddressThatItInherits) {
+  ClusterConfig config = ParseClusterConfig(Good(), kFile).value();
+  RegionConfig& region = config.regions[0];
+  region.api = "127.0.0.1:1";
+  region.api_listen = "0.0.0.0:1";
+  region.nodes.push_back({1, "a", region.gateway, region.http, region.api});
+  region.nodes.push_back({2, "b", "tcp://127.0.0.1:2", "127.0.0.1:3", "127.0.0.1:4"});
+  const auto exposed = [&] {
+    std::string names;
+    for (const ProcessInfo& process : ProcessesOf(config)) {
+      if (!ExposureOf(config, process).empty()) names += process.Name();
+    }
+    return names;
+  };
+  EXPECT_EQ(exposed(), region.name + "-node-1");
+  region.nodes[0].api_listen = "127.0.0.1:1";
+  EXPECT_EQ(exposed(), "");
 }
 
 // A shard that moves loses its users: these numbers may never change.

@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "core/config/processes.h"
 #include "core/io/clock.h"
 #include "core/io/log.h"
 #include "core/os/http.h"
@@ -270,13 +271,6 @@ class NodeProcess {
   core::Instant changed_at_;
 };
 
-// A node that has taken over the region's address also listens where the region's daemon did.
-std::string ListenAt(const std::string& address, const std::string& listen,
-                     const std::string& region_address, const std::string& region_listen) {
-  if (!listen.empty()) return listen;
-  return address == region_address && !region_listen.empty() ? region_listen : address;
-}
-
 }  // namespace
 
 Status ServeNode(core::Context& context, core::ClusterConfig config, const std::string& region,
@@ -284,9 +278,10 @@ Status ServeNode(core::Context& context, core::ClusterConfig config, const std::
   core::RegionConfig& own = *std::ranges::find(config.regions, region, &core::RegionConfig::name);
   const core::NodeConfig& self = *own.FindNode(node);
   // Whatever listens for the region in this process listens at this node's addresses.
-  own.gateway_listen = ListenAt(self.gateway, self.gateway_listen, own.gateway, own.gateway_listen);
-  own.http_listen = ListenAt(self.http, self.http_listen, own.http, own.http_listen);
-  own.api_listen = ListenAt(self.api, self.api_listen, own.api, own.api_listen);
+  const core::NodeConfig listening = core::WithListenAddresses(own, self);
+  own.gateway_listen = listening.gateway_listen;
+  own.http_listen = listening.http_listen;
+  own.api_listen = listening.api_listen;
   if (own.api_listen.empty() && !own.api.empty()) {
     if (own.api_url.empty()) own.api_url = "http://" + own.api;
     own.api.clear();
