@@ -4,12 +4,14 @@ Arguments select stories by name. Those in SHARED run on one cluster, in that or
 in a network namespace of its own, and is skipped where the test may not create one.
 """
 
+import base64
 import functools
 import json
 import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import sys
 
@@ -164,8 +166,11 @@ def bodies(w):
         w.await_record(reader.name, f"Sync.* {w.alice}", "OK")
 
     # The replicas hold the bodies too.
-    dump = ("queue", "dump", "sh/0", "--timeout", 1)
-    c.check(w.cluster.run(*dump), "the directory's admin may read the queue")
+    w.cluster.run("record", "put", "alice", "drafts", "second", PRIVATE_TEXT)
+    dump = ("queue", "dump", "sh/0")
+    c.wait_for("the directory's admin reads the body in the queue", lambda: any(
+        PRIVATE_TEXT.encode() in base64.b64decode(json.loads(line)["base64"])
+        for line in w.cluster.run(*dump).splitlines()))
     done = w.people["admin", "cert"].attempt(*dump)
     c.check(done.returncode != 0 and "base64" not in done.stdout, done)
 
@@ -260,13 +265,17 @@ def failover_without_provider(w):
     c.wait_for("hk misses the provider",
                lambda: w.cluster.metrics(successor)["homeport_token_keys_stale"])
     w.cluster.run("verify")
-    w.cluster.kill_region("sh")
+    w.cluster.signal(lambda one: (one["region"], one["role"]) == ("sh", "node"), signal.SIGKILL)
     admin = w.people["admin", "cert"]
     done = admin.json("region", "failover", "apply", "sh", "--to", "hk", "--confirm=sh")
     c.check(done["missing"] == 0, done)
     c.check(admin.json("region", "failover", "verify", "sh")["well"], "the failover is complete")
     w.await_record(admin.name, "failover", "OK")
     c.wait_for("alice reads at hk", lambda: w.alice_reads("hk"))
+    refused = [one for one in w.cluster.audit("--who", admin.name, "--refused")
+               if "stream" in one["what"]]
+    c.check(not refused, f"the replicas let an admin close their streams: {refused[:3]}")
+    w.await_record(admin.name, "append to stream", "accepted")
 
 
 SHARED = (viewers, operators, bodies, processes, audit, audit_over_http, failover_by_token,
@@ -331,6 +340,7 @@ def main():
             provider.jwks = json.loads((cluster.certs / "token.jwks").read_text())
             cluster.edit(lambda text: re.sub(r"(?m)^keys = .*$", f'jwks_url = "{provider.url}"',
                                              text))
+            cluster.set_keys(flush_seconds=3600)  # A flush would trim what `bodies` dumps.
             cluster.up()
             run(SHARED, World(cluster, provider))
     run([exposure])
