@@ -4,15 +4,26 @@
 
 #include <charconv>
 
+#include "replicator/relay_streams/relay_record.h"
+
 namespace homeport::cli {
 
 using quorum_queue::ReplicaSlot;
 
+constexpr std::string_view kRelaySuffix = "-relay";
+
+std::string NameOfStream(std::string_view region, core::StreamId stream) {
+  return fmt::format("{}/{}{}", region, replicator::ShardOfStream(stream).value(),
+                     replicator::IsRelayStream(stream) ? kRelaySuffix : std::string_view());
+}
+
 Result<NamedStream> ParseStream(const ClusterConfig& config, std::string_view name) {
   const size_t slash = name.find('/');
   const std::string region(name.substr(0, slash));
-  const std::string_view number =
+  std::string_view number =
       slash == std::string_view::npos ? std::string_view() : name.substr(slash + 1);
+  const bool is_relay = number.ends_with(kRelaySuffix);
+  if (is_relay) number.remove_suffix(kRelaySuffix.size());
   uint16_t shard = 0;
   const auto parsed = std::from_chars(number.data(), number.data() + number.size(), shard);
   if (number.empty() || parsed.ec != std::errc() || parsed.ptr != number.data() + number.size()) {
@@ -28,7 +39,8 @@ Result<NamedStream> ParseStream(const ClusterConfig& config, std::string_view na
   NamedStream stream;
   stream.region = config.FindRegion(region);
   stream.id = core::StreamId(stream.region->incarnation, core::ShardId(shard));
-  stream.name = fmt::format("{}/{}", region, shard);
+  if (is_relay) stream.id = replicator::RelayStreamOf(stream.id.incarnation(), stream.id.shard());
+  stream.name = NameOfStream(region, stream.id);
   return stream;
 }
 

@@ -21,6 +21,8 @@ struct NamedStream {
   core::StreamId id;
   std::string name;
 };
+// Returns a name such as "sh/3", or "sh/3-relay" for a relay stream. ParseStream accepts both.
+std::string NameOfStream(std::string_view region, core::StreamId stream);
 // kBadRequest says what is wrong with it.
 Result<NamedStream> ParseStream(const ClusterConfig& config, std::string_view name);
 

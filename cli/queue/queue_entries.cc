@@ -15,6 +15,7 @@
 #include "core/tls/tls.h"
 #include "quorum_queue/client/queue_reader.h"
 #include "quorum_queue/protocol/grants.h"
+#include "replicator/relay_streams/relay_record.h"
 
 namespace homeport::cli {
 namespace {
@@ -113,7 +114,7 @@ std::string StreamNameOf(const ClusterConfig& config, core::StreamId stream) {
   const std::string name = region != nullptr
                                ? region->name
                                : fmt::format("incarnation-{}", stream.incarnation().value());
-  return fmt::format("{}/{}", name, stream.shard().value());
+  return NameOfStream(name, stream);
 }
 
 std::string RegionName(const ClusterConfig& config, core::Incarnation incarnation) {
@@ -257,6 +258,11 @@ int Inspect(const Globals& globals, const Options& options) {
   if (!config.ok()) return PrintError("queue inspect", config.status());
   const auto stream = ParseStream(*config, options.stream);
   if (!stream.ok()) return PrintError("queue inspect", stream.status());
+  if (replicator::IsRelayStream(stream->id)) {
+    return PrintError("queue inspect",
+                      Status::BadRequest("a relay stream holds copies of other regions' entries; "
+                                         "inspect their streams, or use `homeport queue dump`"));
+  }
   if (Status bad = CheckMayReadEntries(); !bad.ok()) return PrintError("queue inspect", bad);
   Json json = {{"stream", stream->name}, {"entries", Json::array()}};
   Table table({"SEQ", "EPOCH", "BYTES", "KIND", "WRITTEN", "EFFECTS", "INTENTS", "CURSORS"});

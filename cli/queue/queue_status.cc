@@ -5,7 +5,6 @@
 
 #include "cli/queue/queue.h"
 #include "cli/queue/queue_report.h"
-#include "replicator/relay_streams/relay_record.h"
 
 namespace homeport::cli {
 namespace {
@@ -51,11 +50,6 @@ Result<std::vector<RegionQueue>> Look(const Globals& globals, const Options& opt
   return queues;
 }
 
-std::string StreamName(const core::RegionConfig& region, core::StreamId stream) {
-  return fmt::format("{}/{}{}", region.name, replicator::ShardOfStream(stream).value(),
-                     replicator::IsRelayStream(stream) ? "-relay" : "");
-}
-
 Json ToJson(const core::RegionConfig& region, const ReplicaReport& replica) {
   const size_t number = ReplicaNumber(replica.slot);
   Json json = {{"replica", number},
@@ -71,7 +65,7 @@ Json ToJson(const core::RegionConfig& region, const ReplicaReport& replica) {
   json["disk_free_bytes"] = replica.disk_free_bytes;
   json["streams"] = Json::array();
   for (const auto& [id, stream] : replica.streams) {
-    json["streams"].push_back({{"stream", StreamName(region, id)},
+    json["streams"].push_back({{"stream", NameOfStream(region.name, id)},
                                {"committed", stream.committed.value()},
                                {"trimmed", stream.trimmed.value()},
                                {"last", stream.last.value()},
@@ -87,7 +81,7 @@ Json ToJson(const RegionQueue& queue) {
     json["replicas"].push_back(ToJson(*queue.region, replica));
   }
   for (const StreamReport& stream : queue.report.streams) {
-    json["streams"].push_back({{"stream", StreamName(*queue.region, stream.stream)},
+    json["streams"].push_back({{"stream", NameOfStream(queue.region->name, stream.stream)},
                                {"epoch", std::to_string(stream.chain_epoch.value())},
                                {"promised", std::to_string(stream.promised.value())},
                                {"taking_over", stream.taking_over()},
@@ -158,7 +152,7 @@ void PrintStreams(const std::vector<RegionQueue>& queues) {
   Table table({"STREAM", "EPOCH", "COMMITTED", "TRIMMED", "LAST", "AT EACH REPLICA"});
   for (const RegionQueue& queue : queues) {
     for (const StreamReport& stream : queue.report.streams) {
-      table.Add({StreamName(*queue.region, stream.stream),
+      table.Add({NameOfStream(queue.region->name, stream.stream),
                  fmt::format("{}{}", stream.chain_epoch.value() >> quorum_queue::kEpochRandomBits,
                              stream.taking_over() ? " (in writer recovery)" : ""),
                  FormatCount(stream.committed.value()), FormatCount(stream.trimmed.value()),

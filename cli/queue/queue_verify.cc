@@ -4,9 +4,9 @@
 #include <memory>
 
 #include "cli/common/verbs.h"
+#include "cli/queue/queue.h"
 #include "core/format.h"
 #include "quorum_queue/server/log_verify.h"
-#include "replicator/relay_streams/relay_record.h"
 
 namespace homeport::cli {
 namespace {
@@ -17,10 +17,7 @@ using quorum_queue::VerifiedSegment;
 using quorum_queue::VerifiedStream;
 
 std::string StreamName(const quorum_queue::Identity& identity, core::StreamId stream) {
-  if (stream.incarnation() == identity.incarnation) {
-    return fmt::format("{}/{}{}", identity.region, replicator::ShardOfStream(stream),
-                       replicator::IsRelayStream(stream) ? "-relay" : "");
-  }
+  if (stream.incarnation() == identity.incarnation) return NameOfStream(identity.region, stream);
   return fmt::format("{}", stream);
 }
 

@@ -36,6 +36,17 @@ TEST(ParseStreamTest, NamesARegionAndAShard) {
   EXPECT_EQ(stream->name, "hk/3");
 }
 
+TEST(ParseStreamTest, NamesARelayStream) {
+  const ClusterConfig config = TwoRegions();
+  const auto stream = ParseStream(config, "hk/3-relay");
+  ASSERT_TRUE(stream.ok()) << stream.status();
+  EXPECT_EQ(stream->id, StreamId(Incarnation(5), ShardId(0x8003)));
+  EXPECT_EQ(stream->name, "hk/3-relay");
+  for (const char* bad : {"hk/-relay", "hk/4-relay", "hk/3-relay-relay", "hk/32771"}) {
+    EXPECT_EQ(ParseStream(config, bad).status().code(), core::Code::kBadRequest) << bad;
+  }
+}
+
 TEST(ParseStreamTest, SaysWhatIsWrong) {
   const ClusterConfig config = TwoRegions();
   for (const char* bad : {"", "/", "sh", "sh/", "sh/x", "sh/1x", "sh/-1", "sh/70000", "sh/4"}) {
