@@ -23,10 +23,14 @@ namespace {
 constexpr std::chrono::milliseconds kUpgradeCheckEvery{250};
 
 // Returns the newest format that a version of the programs can read.
-int FormatOfVersion(std::string_view version) {
+constexpr int FormatOfVersion(std::string_view version) {
   if (version.starts_with("0.1.")) return kMembershipFormat - 1;
   return version.starts_with("0.2.") ? kMembershipFormat : kFormatVersion;
 }
+
+// The oldest version that can run a cluster which this program has finalized.
+constexpr std::string_view kOldestAfterFinalize = "0.3.0";
+static_assert(FormatOfVersion(kOldestAfterFinalize) == kFormatVersion);
 
 struct UpgradeOptions {
   UpgradeGoal goal = {std::string(core::kVersion)};
@@ -253,7 +257,9 @@ Status FinalizeUpgrade(const Globals& globals, const UpgradeOptions&) {
   if (globals.format == Format::kJson) {
     PrintJson({{"format", kFormatVersion}, {"changed", has_changed}});
   } else {
-    PrintLine(fmt::format("the cluster uses format {}, and cannot be rolled back", kFormatVersion));
+    PrintLine(
+        fmt::format("the cluster uses format {}, and can be rolled back no further than version {}",
+                    kFormatVersion, kOldestAfterFinalize));
   }
   return {};
 }
@@ -297,7 +303,8 @@ void AddUpgrade(CommandLine& line) {
     verb->add_flag("--all", options->goal.restarts_all,
                    "Also restart processes that have the version and the configuration");
   }
-  add("finalize", "Switch on the new formats, which rules out a rollback", FinalizeUpgrade)
+  add("finalize", "Switch on the new formats, which rules out versions that lack them",
+      FinalizeUpgrade)
       ->example("homeport upgrade finalize --data ./plan");
 }
 

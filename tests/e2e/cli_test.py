@@ -1,5 +1,6 @@
 """The commands of docs/reference/cli.md as a user types them, with their JSON."""
 
+import base64
 import json
 import os
 import re
@@ -189,6 +190,25 @@ def operations(cluster):
     c.check(asked and asked <= served, f"alerts of what nobody serves: {asked - served}")
 
 
+def finalize(cluster):
+    """The version that `finalize` names is the oldest to which `plan` accepts a rollback."""
+    said = cluster.run("upgrade", "finalize").decode()
+    c.check("can be rolled back no further than version 0.3.0" in said, said)
+    c.check(cluster.json("upgrade", "plan", "--to", "0.3.0")["steps"], "the steps of a rollback")
+    cluster.refused(c.REFUSED, "cannot be rolled back", "upgrade", "plan", "--to", "0.2.0")
+
+
+def relay_dump(cluster):
+    """What hk writes appears in a relay stream of sh, under the name that `queue status` gives."""
+    streams = cluster.json("queue", "status", "--region", "sh")["regions"][0]["streams"]
+    relays = [one["stream"] for one in streams if one["stream"].endswith("-relay")]
+    cluster.create("relayed-user", "hk")
+    c.wait_for("a relay stream holds the new user", lambda: any(
+        b"relayed-user" in base64.b64decode(json.loads(line)["base64"])
+        for relay in relays for line in cluster.run("queue", "dump", relay).splitlines()))
+    cluster.refused(18, "queue dump", "queue", "inspect", relays[0])
+
+
 def queue_tools(cluster):
     status = cluster.json("queue", "status")
     c.check([r["region"] for r in status["regions"]] == ["sh", "hk", "ca"], f"{status}")
@@ -288,7 +308,8 @@ def flip(path, offset):
 
 
 def main():
-    with c.Cluster("sh,hk,ca") as cluster:
+    # A flush would trim the streams that are dumped.
+    with c.Cluster("sh,hk,ca", flush_seconds=3600) as cluster:
         users_and_messages(cluster)
         groups(cluster)
         relations(cluster)
@@ -298,6 +319,8 @@ def main():
         owned_groups(cluster)
         operations(cluster)
         queue_tools(cluster)
+        relay_dump(cluster)
+        finalize(cluster)
         bench_queue(cluster)
         survives_a_restart(cluster)
 
