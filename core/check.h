@@ -21,6 +21,10 @@ CheckHandler SetCheckHandler(CheckHandler handler);
 [[noreturn]] void CheckFailed(const char* file, int line, const char* condition,
                               const std::string& why);
 
+// A simulator sets this to run EXPENSIVE_CHECK in the copies of the libraries that have planted
+// bugs. The product never reads it.
+inline bool runs_expensive_checks = false;
+
 template <class... Values>
 std::string CheckText(std::string_view why, const Values&... values) {
   std::ostringstream out;
@@ -41,6 +45,11 @@ std::string CheckText(std::string_view why, const Values&... values) {
 // Costly checks: in debug builds and the simulator.
 #if !defined(NDEBUG) || defined(HOMEPORT_EXPENSIVE_CHECKS)
 #define EXPENSIVE_CHECK(...) CHECK(__VA_ARGS__)
+#elif defined(HOMEPORT_PLANTED_BUGS)
+#define EXPENSIVE_CHECK(...)                                         \
+  do {                                                               \
+    if (::homeport::core::runs_expensive_checks) CHECK(__VA_ARGS__); \
+  } while (false)
 #else
 #define EXPENSIVE_CHECK(...) \
   do {                       \

@@ -206,16 +206,15 @@ std::optional<Instant> ReplicaProgress::Deadline() const {
 void ReplicaProgress::CheckInvariants(const BatchLog& log) const {
   CHECK(first_missing_ <= next_, "nothing is missing that was not sent", first_missing_, next_);
   CHECK(!HasOutstanding() || resend_at_, "what is not answered is asked for again", index_);
-#if !defined(NDEBUG) || defined(HOMEPORT_EXPENSIVE_CHECKS)
-  uint64_t in_flight = 0;
-  for (uint64_t n = std::max(first_missing_, log.begin()); n < std::min(next_, log.end()); ++n) {
-    if (!(log.at(n).stored & bit())) in_flight += log.at(n).cost;
-  }
-  CHECK(in_flight == in_flight_bytes_, "in flight is what was sent and not answered", in_flight,
-        in_flight_bytes_);
-#else
-  (void)log;
-#endif
+  [[maybe_unused]] const auto in_flight = [&] {
+    uint64_t bytes = 0;
+    for (uint64_t n = std::max(first_missing_, log.begin()); n < std::min(next_, log.end()); ++n) {
+      if (!(log.at(n).stored & bit())) bytes += log.at(n).cost;
+    }
+    return bytes;
+  };
+  EXPENSIVE_CHECK(in_flight() == in_flight_bytes_, "in flight is what was sent and not answered",
+                  in_flight(), in_flight_bytes_);
 }
 
 }  // namespace homeport::quorum_queue

@@ -195,6 +195,7 @@ QueueSimResult QueueSim::Result() {
 
 QueueSimResult RunQueueSim(const QueueSimOptions& options) {
   const core::CheckHandler former = core::SetCheckHandler(&ThrowCheck);
+  core::runs_expensive_checks = true;
   core::planted_id = options.bug == nullptr ? 0 : core::PlantedId(options.bug->name);
   QueueSim sim(options);
   QueueSimResult result;

@@ -122,6 +122,17 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedBugTest, testing::ValuesIn(AllBugs()), [](c
   return name;
 });
 
+TEST(QueueSimTest, RunsTheExpensiveChecks) {
+  const PlantedBug bug = {.name = "stale-entries-kept", .what = "", .seen_as = "check"};
+  for (uint64_t seed = 1; seed <= 1000; ++seed) {
+    QueueSimOptions options = WithSeed(seed);
+    options.bug = &bug;
+    const std::string violation = RunQueueSim(options).violation.value_or("");
+    if (violation.find("a stream's entries are consistent") != std::string::npos) return;
+  }
+  FAIL() << "no replica has noticed its stale entries";
+}
+
 // Of several that see a bug the first one has the word, so a checker that never sees anything would
 // not be missed above.
 TEST(QueueSimTest, EachCheckerOfStreamsSeesABugAlone) {
