@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "coordination/backends/blocking.h"
-#include "coordination/backends/coordination_server.h"
 #include "coordination/registry/registry.h"
 #include "coordination/tests/fake_http.h"
 #include "core/io/clock.h"
 #include "daemon/coordination/region_ids.h"
+#include "daemon/tests/embedded_store.h"
 #include "quorum_queue/tests/temp_dir.h"
 
 namespace homeport::router {
@@ -33,36 +33,16 @@ constexpr core::Duration kAWhile = std::chrono::seconds(2);
 class RegionCoordinationTest : public testing::Test {
  protected:
   RegionCoordinationTest() {
-    config_.cluster = "c0ffee";
+    config_.cluster = EmbeddedStore::kCluster;
     config_.shards = 8;
-    config_.coordination.kind = core::CoordinationKind::kEmbedded;
-    config_.coordination.endpoints = {"tcp://127.0.0.1:0"};
+    config_.coordination = server_.Config();
     region_.name = "sh";
     region_.incarnation = Incarnation(1);
-    EXPECT_TRUE(coordination::FormatCoordination(store_dir(), config_.cluster).ok());
-    StartStore();
     EXPECT_TRUE(
         LocalGrantStore::Create(file(), Incarnation(1), {{{DiskId(1), DiskId(2), DiskId(3)}}})
             .ok());
   }
-  ~RegionCoordinationTest() override { StopStore(); }
 
-  void StartStore() {
-    auto server = coordination::CoordinationServer::Open(
-        context_, {.dir = store_dir(),
-                   .endpoint = config_.coordination.endpoints[0],
-                   .cluster = config_.cluster});
-    ASSERT_TRUE(server.ok()) << server.status();
-    server_ = std::move(server).value();
-    config_.coordination.endpoints = {server_->endpoint()};
-    stop_ = false;
-    thread_ = std::thread([this] { EXPECT_TRUE(server_->Run(stop_).ok()); });
-  }
-  void StopStore() {
-    stop_ = true;
-    if (thread_.joinable()) thread_.join();
-    server_.reset();
-  }
   std::unique_ptr<LocalGrantStore> Open() {
     auto grants = LocalGrantStore::Open(file(), Incarnation(1));
     EXPECT_TRUE(grants.ok()) << grants.status();
@@ -86,15 +66,12 @@ class RegionCoordinationTest : public testing::Test {
     return {0, 0};
   }
   std::string file() const { return dir_.path() + "/GRANTS"; }
-  std::string store_dir() const { return dir_.path() + "/coordination"; }
 
   const quorum_queue::TempDir dir_;
   core::Context context_;
   core::ClusterConfig config_;
   core::RegionConfig region_;
-  std::atomic<bool> stop_ = false;
-  std::unique_ptr<coordination::CoordinationServer> server_;
-  std::thread thread_;
+  EmbeddedStore server_{context_};
 };
 
 TEST_F(RegionCoordinationTest, EpochsComeFromABlockOfTheStore) {
@@ -141,10 +118,10 @@ TEST_F(RegionCoordinationTest, ARegionTakesTheNextIdsWhenHalfAreGivenOut) {
   EXPECT_EQ(ids.Above(kFirstIds / 2), *range) << "while the next is asked for";
   EXPECT_EQ(NextOf(&ids), (core::IdRange{kFirstIds + 1, 3 * kFirstIds}));
   // With the store away it goes on past the end, and comes back to ids of its own.
-  StopStore();
+  server_.Stop();
   ids.Look(core::SteadyNow(), 2 * kFirstIds);
   EXPECT_EQ(NextOf(&ids, kLong), (core::IdRange{kFirstIds + 1, UINT64_MAX}));
-  StartStore();
+  server_.Start();
   EXPECT_EQ(NextOf(&ids, kLong), (core::IdRange{3 * kFirstIds + 1, 7 * kFirstIds}));
 }
 
@@ -152,7 +129,7 @@ TEST_F(RegionCoordinationTest, ARegionStartsWithTheStoreAwayFromWhatWasReserved)
   auto grants = Open();
   ASSERT_TRUE(Join(grants.get()).ok());
   const uint64_t number = Number(grants.get());
-  StopStore();
+  server_.Stop();
   grants = Open();
   ASSERT_TRUE(Join(grants.get(), kShort).ok());
   EXPECT_EQ(Number(grants.get()), number + 1);
@@ -160,7 +137,7 @@ TEST_F(RegionCoordinationTest, ARegionStartsWithTheStoreAwayFromWhatWasReserved)
   ASSERT_TRUE(
       grants->Reserve(grants->reserved_through() + 1, grants->reserved_through() + 10).ok());
   EXPECT_EQ(Join(grants.get(), kShort).code(), core::Code::kUnavailable);
-  StartStore();
+  server_.Start();
   EXPECT_TRUE(Join(grants.get()).ok());
 }
 

@@ -4,15 +4,12 @@
 
 #include <gtest/gtest.h>
 
-#include <atomic>
-#include <thread>
-
 #include "coordination/backends/blocking.h"
-#include "coordination/backends/coordination_server.h"
 #include "core/io/clock.h"
 #include "core/io/files.h"
 #include "core/store/memory_store.h"
 #include "daemon/coordination/region_coordination.h"
+#include "daemon/tests/embedded_store.h"
 #include "quorum_queue/tests/temp_dir.h"
 #include "router/tests/must.h"
 
@@ -32,9 +29,9 @@ const core::StreamId kStream(kSh, core::ShardId(0));
 class RegionTakeoversTest : public testing::Test {
  protected:
   RegionTakeoversTest() {
-    config_.cluster = "c0ffee";
+    config_.cluster = EmbeddedStore::kCluster;
     config_.shards = 1;
-    config_.coordination.kind = core::CoordinationKind::kEmbedded;
+    config_.coordination = server_.Config();
     for (const auto& [name, incarnation] :
          {std::pair{"sh", kSh}, std::pair{"hk", kHk}, std::pair{"ca", kCa}}) {
       core::RegionConfig region;
@@ -42,19 +39,8 @@ class RegionTakeoversTest : public testing::Test {
       region.incarnation = incarnation;
       config_.regions.push_back(region);
     }
-    const std::string dir = dir_.path() + "/coordination";
-    EXPECT_TRUE(coordination::FormatCoordination(dir, config_.cluster).ok());
-    server_ = Must(coordination::CoordinationServer::Open(
-        context_, {.dir = dir, .endpoint = "tcp://127.0.0.1:0", .cluster = config_.cluster}));
-    config_.coordination.endpoints = {server_->endpoint()};
-    thread_ = std::thread([this] { EXPECT_TRUE(server_->Run(stop_).ok()); });
     store_ = std::make_unique<coordination::BlockingStore>(
         Must(coordination::OpenCoordination(context_, config_)));
-  }
-  ~RegionTakeoversTest() override {
-    store_.reset();
-    stop_ = true;
-    thread_.join();
   }
   core::Status Join(const char* region) {
     const core::RegionConfig& self = *config_.FindRegion(region);
@@ -87,9 +73,7 @@ class RegionTakeoversTest : public testing::Test {
   const quorum_queue::TempDir dir_;
   core::Context context_;
   core::ClusterConfig config_;
-  std::atomic<bool> stop_ = false;
-  std::unique_ptr<coordination::CoordinationServer> server_;
-  std::thread thread_;
+  EmbeddedStore server_{context_};
   std::unique_ptr<coordination::BlockingStore> store_;
 };
 

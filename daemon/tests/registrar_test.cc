@@ -3,13 +3,11 @@
 
 #include <gtest/gtest.h>
 
-#include <atomic>
 #include <chrono>
 #include <thread>
 
-#include "coordination/backends/coordination_server.h"
 #include "core/io/clock.h"
-#include "quorum_queue/tests/temp_dir.h"
+#include "daemon/tests/embedded_store.h"
 #include "router/tests/must.h"
 
 namespace homeport::router {
@@ -21,19 +19,9 @@ class RegistrarTest : public testing::Test {
   static constexpr std::chrono::seconds kRespondsWithin{60};
 
   RegistrarTest() {
-    config_.cluster = "c0ffee";
-    const std::string dir = dir_.path() + "/coordination";
-    EXPECT_TRUE(coordination::FormatCoordination(dir, config_.cluster).ok());
-    server_ = Must(coordination::CoordinationServer::Open(
-        context_, {.dir = dir, .endpoint = "tcp://127.0.0.1:0", .cluster = config_.cluster}));
+    config_.cluster = EmbeddedStore::kCluster;
     region_.nodes.emplace_back();
-    region_.store.kind = core::CoordinationKind::kEmbedded;
-    region_.store.endpoints = {server_->endpoint()};
-    thread_ = std::thread([this] { EXPECT_TRUE(server_->Run(stop_).ok()); });
-  }
-  ~RegistrarTest() override {
-    stop_ = true;
-    thread_.join();
+    region_.store = server_.Config();
   }
   std::unique_ptr<RecordStore> ConnectToStore() {
     return Must(RecordStore::Open(context_, config_, region_, kRespondsWithin));
@@ -59,13 +47,10 @@ class RegistrarTest : public testing::Test {
     return std::nullopt;
   }
 
-  const quorum_queue::TempDir dir_;
   core::Context context_;
   core::ClusterConfig config_;
   core::RegionConfig region_;
-  std::atomic<bool> stop_ = false;
-  std::unique_ptr<coordination::CoordinationServer> server_;
-  std::thread thread_;
+  EmbeddedStore server_{context_};
 };
 
 TEST_F(RegistrarTest, UnlistsNoCopyUntilTheLeaderHasSeenARemoval) {
