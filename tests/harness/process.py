@@ -16,10 +16,10 @@ def free_ports(count):
     """Returns free loopback ports below those that `homeport init` and outgoing connections use."""
     ports = []
     for port in range(random.randrange(1100, 9700), 10000):
-        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
-            ports.append(port)
         if len(ports) == count:
             return ports
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            ports.append(port)
     raise AssertionError(f"there are no {count} free ports")
 
 
