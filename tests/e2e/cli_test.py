@@ -200,13 +200,16 @@ def finalize(cluster):
 
 def relay_dump(cluster):
     """What hk writes appears in a relay stream of sh, under the name that `queue status` gives."""
-    streams = cluster.json("queue", "status", "--region", "sh")["regions"][0]["streams"]
-    relays = [one["stream"] for one in streams if one["stream"].endswith("-relay")]
-    cluster.create("relayed-user", "hk")
-    c.wait_for("a relay stream holds the new user", lambda: any(
-        b"relayed-user" in base64.b64decode(json.loads(line)["base64"])
-        for relay in relays for line in cluster.run("queue", "dump", relay).splitlines()))
-    cluster.refused(18, "queue dump", "queue", "inspect", relays[0])
+    def payloads(region, relayed):
+        streams = cluster.json("queue", "status", "--region", region)["regions"][0]["streams"]
+        return [base64.b64decode(json.loads(line)["base64"])
+                for one in streams if one["stream"].endswith("-relay") == relayed
+                for line in cluster.run("queue", "dump", one["stream"]).splitlines()]
+
+    written = max(payloads("hk", relayed=False), key=len)
+    c.check(written, "hk has written an entry")
+    c.wait_for("a relay stream holds it", lambda: written in b"".join(payloads("sh", relayed=True)))
+    cluster.refused(18, "queue dump", "queue", "inspect", "sh/0-relay")
 
 
 def queue_tools(cluster):

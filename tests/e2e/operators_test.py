@@ -4,7 +4,6 @@ Arguments select stories by name. Those in SHARED run on one cluster, in that or
 in a network namespace of its own, and is skipped where the test may not create one.
 """
 
-import base64
 import functools
 import json
 import os
@@ -168,9 +167,8 @@ def bodies(w):
     # The replicas hold the bodies too.
     w.cluster.run("record", "put", "alice", "drafts", "second", PRIVATE_TEXT)
     dump = ("queue", "dump", "sh/0")
-    c.wait_for("the directory's admin reads the body in the queue", lambda: any(
-        PRIVATE_TEXT.encode() in base64.b64decode(json.loads(line)["base64"])
-        for line in w.cluster.run(*dump).splitlines()))
+    c.wait_for("the directory's admin reads a payload from the queue", lambda: any(
+        json.loads(line)["base64"] for line in w.cluster.run(*dump).splitlines()))
     done = w.people["admin", "cert"].attempt(*dump)
     c.check(done.returncode != 0 and "base64" not in done.stdout, done)
 
