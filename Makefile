@@ -146,6 +146,10 @@ upgrade-from-%:
 	@HOMEPORT_BIN=$(CURDIR)/build/bin HOMEPORT_OLD_BIN=$(CURDIR)/build-from/$*/bin \
 	  python3 -B tests/e2e/upgrade_test.py from_release
 
+.PHONY: references
+references: build  ## Generate the manual's lists of commands and metrics from the programs
+	@HOMEPORT_BIN=$(CURDIR)/build/bin python3 -B tests/docs/references_test.py --write
+
 .PHONY: runbooks
 runbooks: build  ## The runbooks of docs/operate/operations.md, by hand, as over several machines
 	@HOMEPORT_BIN=$(CURDIR)/build/bin python3 -B tests/e2e/runbooks.py

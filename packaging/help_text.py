@@ -30,6 +30,23 @@ class Entry:
         match = re.search(r":(?:value in )?\{(.*?)\}", self.details)
         return [choice.partition("->")[0] for choice in match[1].split(",")] if match else []
 
+    @property
+    def explanation(self) -> str:
+        """Returns the description, followed by CLI11's notation turned into sentences."""
+        sentences = [self.description.removesuffix(".")]
+        if self.choices and not self.names[0].startswith("-"):
+            sentences.append(f"One of: {', '.join(self.choices)}")
+        for pattern, sentence in ((r"(REQUIRED)", "Required"),
+                                  (r" in \[(\S+) - (\S+)\]", "From {} to {}"),
+                                  (r":([\d.]+)\.\.([\d.]+)", "From {} to {}"),
+                                  (r"=(?!\[\])(\S+)", "Default: {}"),
+                                  (r"\(Env:(\w+)\)", "Can also be set with ${}"),
+                                  (r"Needs:((?: -\S+)+)", "Needs{}"),
+                                  (r"Excludes:((?: -\S+)+)", "Cannot be combined with{}")):
+            if match := re.search(pattern, self.details):
+                sentences.append(sentence.format(*match.groups()))
+        return " ".join(f"{sentence}." for sentence in sentences if sentence)
+
 
 @dataclass
 class Command:

@@ -29,22 +29,11 @@ def reference(words: list[str]) -> str:
 
 
 def entry_lines(entry: Entry) -> list[str]:
-    """Renders an option or an argument, with CLI11's notation turned into sentences."""
+    """Renders an option or an argument."""
     tag = ", ".join(rf"\fB{escape(name)}\fR" for name in entry.names)
     if entry.value_name and entry.names[0].startswith("-"):
         tag += rf" \fI{escape('|'.join(entry.choices) or entry.value_name)}\fR"
-    sentences = [entry.description.removesuffix(".")]
-    if entry.choices and not entry.names[0].startswith("-"):
-        sentences.append(f"One of: {', '.join(entry.choices)}")
-    for pattern, sentence in ((r"(REQUIRED)", "Required"),
-                              (r" in \[(\S+) - (\S+)\]", "From {} to {}"),
-                              (r"=(?!\[\])(\S+)", "Default: {}"),
-                              (r"\(Env:(\w+)\)", "Can also be set with ${}"),
-                              (r"Needs:((?: -\S+)+)", "Needs{}"),
-                              (r"Excludes:((?: -\S+)+)", "Cannot be combined with{}")):
-        if match := re.search(pattern, entry.details):
-            sentences.append(sentence.format(*match.groups()))
-    return [".TP", tag, prose(" ".join(f"{sentence}." for sentence in sentences if sentence))]
+    return [".TP", tag, prose(entry.explanation)]
 
 
 def footer_lines(footer: list[str]) -> list[str]:

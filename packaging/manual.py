@@ -8,7 +8,7 @@ PROJECT = Path(__file__).resolve().parent.parent
 # The pages keep their relative paths, so that the links between them work.
 PATTERNS = ("README.md", "docs/**/*.md", "docs/*.yaml", "docs/images/*", "bench/README.md",
             "bench/baselines/README.md", "docker/README.md", "quorum_queue/README.md",
-            "tests/models/README.md", "CHANGELOG.md")
+            "tests/models/README.md", "CHANGELOG.md", "packaging/examples/cluster.toml")
 MOVED_ROW = re.compile(r"(?m)^\| `(\S+)` \| \[.*\]\((\S+)\) \|$")
 RELATIVE_LINK = re.compile(r"(?<=\]\()[\w./-]+(?=[#)])")
 
