@@ -4,7 +4,7 @@ import { HomeportError } from "./errors.js";
 import { Emitter, type ChatEvents, type Listener, type Status } from "./events.js";
 import { HttpClient } from "./http_client.js";
 import { Inbox, type InboxOptions } from "./inbox.js";
-import { messageKey, type ChatMessage } from "./messages.js";
+import { messageKey, type ChatMessage, type KeptNotice } from "./messages.js";
 import { Outbox } from "./outbox.js";
 import { randomId } from "./platform.js";
 import { Signals } from "./signals.js";
@@ -65,6 +65,14 @@ export class ChatClient {
   /** The requests that the user's home has not confirmed yet, oldest first. */
   get pending(): OutboxEntry[] {
     return this.#outbox.entries;
+  }
+
+  /**
+   * The last 100 notices that have no stored message, such as those of refused posts and contact
+   * requests, oldest first. Any other notice is in its message's `undelivered`.
+   */
+  get undelivered(): KeptNotice[] {
+    return this.#inbox.undelivered;
   }
 
   /** Adds a listener, and returns the function that removes it. */

@@ -14,7 +14,7 @@ export interface ChatEvents {
   status: [status: Status];
   /** A message or a group event that this store has not had before, including the user's own. */
   message: [message: ChatMessage];
-  /** A known message was edited or recalled, or got another position after a failover. */
+  /** A known message was edited, recalled or not delivered, or a failover changed its position. */
   update: [message: ChatMessage];
   account: [account: Schemas["Account"]];
   contact: [contact: Schemas["Contact"]];

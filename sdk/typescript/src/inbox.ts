@@ -1,11 +1,13 @@
 import { callPatiently } from "./connection.js";
 import { HomeportError, toHomeportError } from "./errors.js";
 import type { Emitter } from "./events.js";
+import type { KeptNotice } from "./messages.js";
 import { randomId } from "./platform.js";
 import type { Socket } from "./socket.js";
 import { Batch, type DeviceState, type Store } from "./store.js";
 import { applyItem, type Change } from "./timeline.js";
 import type { Schemas } from "./types.js";
+import { applyNotices } from "./undelivered.js";
 
 export interface InboxOptions {
   /** The user's uin. */
@@ -46,6 +48,10 @@ export class Inbox {
     this.#store = store;
     this.#events = events;
     this.#state = state;
+  }
+
+  get undelivered(): KeptNotice[] {
+    return [...(this.#state.undelivered ?? [])];
   }
 
   /** Registers the device, unless it has a number. */
@@ -107,13 +113,16 @@ export class Inbox {
       const change = await applyItem(batch, item);
       if (change) changes.push(change);
     }
-    await this.#save({ snapshot: page.snapshot }, batch);
+    const { user, undelivered } = this.#state;
+    const { updated, kept } = await applyNotices(batch, user, page.undelivered ?? [], undelivered);
+    await this.#save({ snapshot: page.snapshot, ...(kept && { undelivered: kept }) }, batch);
 
     if (account) this.#events.emit("account", account);
     for (const row of contacts) this.#events.emit("contact", row);
     for (const row of conversations) this.#events.emit("conversation", row);
     for (const row of memberships) this.#events.emit("membership", row);
     for (const [event, message] of changes) this.#events.emit(event, message);
+    for (const message of updated) this.#events.emit("update", message);
     for (const notice of page.undelivered ?? []) this.#events.emit("undelivered", notice);
   }
 

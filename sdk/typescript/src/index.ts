@@ -5,7 +5,13 @@ export type { components, operations, paths } from "./generated/schema.js";
 export { HttpClient, type CallOptions, type FeedOptions } from "./http_client.js";
 export { IndexedDbStore } from "./indexeddb_store.js";
 export { MemoryStore } from "./memory_store.js";
-export { comparePositions, inReadingOrder, supersedes, type ChatMessage } from "./messages.js";
+export {
+  comparePositions,
+  inReadingOrder,
+  supersedes,
+  type ChatMessage,
+  type KeptNotice,
+} from "./messages.js";
 export { randomId } from "./platform.js";
 export type { DeviceState, OutboxEntry, Range, Store, Table, Tables, Write } from "./store.js";
 export type {

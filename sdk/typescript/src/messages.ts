@@ -10,7 +10,17 @@ export interface ChatMessage extends Omit<Schemas["Message"], "edit" | "recall">
   with: string;
   /** Set if a later message of the same sender arrived first, after a move or a failover. */
   late?: boolean;
+  /**
+   * Set on a `recalled` post until the notice of its recall arrives. The post may only have been
+   * edited while the user was not a member, and then a later edit brings it back.
+   */
+  withheld?: boolean;
+  /** Set if the recipient did not get this message or, with `revision`, its latest edit. */
+  undelivered?: Schemas["Undelivered"];
 }
+
+/** A notice that has no stored message, with the time at which this device received it. */
+export type KeptNotice = Schemas["Undelivered"] & { received_at: string };
 
 /** Returns a number or a position such as "0.1.17" in a form that sorts as text. */
 export function sortable(position: string): string {
@@ -23,10 +33,12 @@ export function comparePositions(a = "", b = ""): number {
   return sortable(a) < sortable(b) ? -1 : 1;
 }
 
-/** Returns whether `copy` has newer content than `known`. A recall is final. */
+/** Returns whether `copy` has newer content than `known`. A recall is final, unless `withheld`. */
 export function supersedes(copy: ChatMessage, known: ChatMessage): boolean {
-  if (known.recalled) return false;
-  return copy.recalled === true || comparePositions(copy.revision, known.revision) > 0;
+  if (known.recalled && !known.withheld) return false;
+  if (copy.recalled && !copy.withheld) return true;
+  const order = comparePositions(copy.revision, known.revision);
+  return order === 0 ? !known.recalled && copy.recalled === true : order > 0;
 }
 
 export function messageKey(sender: string, clientMessageId = "0"): string {
@@ -40,8 +52,13 @@ function keyOf(item: Schemas["Message"]): string {
 }
 
 export function toChatMessage(item: Schemas["Message"]): ChatMessage {
-  const message = { ...item, key: keyOf(item), with: item.group ?? item.to ?? item.sender };
+  const message: ChatMessage & Schemas["Message"] = {
+    ...item,
+    key: keyOf(item),
+    with: item.group ?? item.to ?? item.sender,
+  };
   if (item.recall) message.recalled = true;
+  else if (item.recalled && item.group) message.withheld = true;
   delete message.edit;
   delete message.recall;
   return message;

@@ -1,4 +1,4 @@
-import type { ChatMessage } from "./messages.js";
+import type { ChatMessage, KeptNotice } from "./messages.js";
 import type { Args, Schemas } from "./types.js";
 
 export interface DeviceState {
@@ -8,6 +8,8 @@ export interface DeviceState {
   device?: number;
   /** The sync token that covers exactly the stored data. */
   snapshot: string;
+  /** See `ChatClient.undelivered`. They are here because custom stores have fixed tables. */
+  undelivered?: KeptNotice[];
 }
 
 type Queued = "send" | "edit" | "recall" | "mark_read";

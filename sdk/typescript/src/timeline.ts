@@ -21,6 +21,17 @@ function failoversOf({ place, sent = "0" }: ChatMessage): string {
   return `${parseInt(place)}/${parseInt(sent)}`;
 }
 
+/** Adds to the server's copy of a message what only the store knows, and returns both. */
+function paired(copy: ChatMessage, known?: ChatMessage): [ChatMessage, ChatMessage | undefined] {
+  // A withheld post hides every revision that the device has had, so none of them brings it back.
+  if (copy.withheld && known?.revision) copy.revision = known.revision;
+  const notice = known?.undelivered;
+  if (notice && (!notice.revision || comparePositions(copy.revision, notice.revision) <= 0)) {
+    copy.undelivered = notice;
+  }
+  return [copy, known];
+}
+
 /**
  * Returns an item as a message with its final key, and the stored copy of that message.
  *
@@ -33,11 +44,11 @@ export async function identify(
 ): Promise<[ChatMessage, ChatMessage | undefined]> {
   const copy = toChatMessage(item);
   const known = await store.get("messages", copy.key);
-  if (!known || known.id === copy.id) return [copy, known];
+  if (!known || known.id === copy.id) return paired(copy, known);
   const key = `${copy.key}:${copy.id}`;
   const reused = await store.get("messages", key);
   const isRepeat = !reused && known.with === copy.with && failoversOf(known) !== failoversOf(copy);
-  return isRepeat ? [copy, known] : [{ ...copy, key }, reused];
+  return isRepeat ? paired(copy, known) : paired({ ...copy, key }, reused);
 }
 
 async function add(batch: Batch, message: ChatMessage): Promise<Change> {
@@ -66,6 +77,9 @@ export async function applyItem(
   if (supersedes(copy, known)) {
     const { text, base64, content_type, revision, edited_at, recalled } = copy;
     message = { ...message, text, base64, content_type, revision, edited_at, recalled };
+    if (!copy.undelivered) delete message.undelivered;
+    if (copy.withheld) message.withheld = true;
+    else delete message.withheld;
   }
   if (!isNotice && comparePositions(copy.place, known.place) > 0) {
     // Read positions and receipts now refer to this copy, which is all that other devices have.

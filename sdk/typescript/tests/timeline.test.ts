@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryStore, comparePositions, type Schemas } from "../src/node.js";
+import { MemoryStore, comparePositions, supersedes, type Schemas } from "../src/node.js";
+import { toChatMessage } from "../src/messages.js";
 import { Batch } from "../src/store.js";
 import { applyItem, readTimeline } from "../src/timeline.js";
 import { item } from "./support.js";
@@ -49,6 +50,37 @@ test("nothing brings a recalled body back", async () => {
   assert.deepEqual((await receive(item(1), item(1, { recall: true, text: "" }), later)).texts, [
     "",
   ]);
+});
+
+const blank = item(1, { group: "7", recalled: true, text: "" });
+const edited = (n: number) => item(1, { group: "7", revision: `0.0.${n}`, text: `v${n}` });
+
+test("a post that was withheld from a former member returns with a later edit", async () => {
+  const { events, messages } = await receive(blank, blank, { ...edited(2), edit: true });
+  assert.equal(events, "message - update");
+  assert.deepEqual(
+    messages.map((one) => [one.text, one.recalled, one.withheld]),
+    [["v2", undefined, undefined]],
+  );
+  assert(!supersedes(toChatMessage(blank), toChatMessage(edited(2))));
+});
+
+test("a successor's older copy does not bring a withheld post back", async () => {
+  assert.deepEqual((await receive(blank, item(1, { group: "7", place: "1.0.1" }))).texts, [""]);
+  assert.deepEqual((await receive(edited(1), blank, { ...edited(1), place: "1.0.1" })).texts, [""]);
+});
+
+test("the recall of a post is final with its notice, and that of a direct message at once", async () => {
+  const notice = item(1, { group: "7", recall: true, text: "" });
+  assert.deepEqual((await receive(blank, notice, blank, edited(2))).texts, [""]);
+  const direct = [blank, edited(2)].map((one) => ({ ...one, group: null }));
+  assert.deepEqual((await receive(...direct)).texts, [""]);
+});
+
+test("a post that release 0.3.0 stored as recalled stays recalled", async () => {
+  const batch = new Batch(new MemoryStore());
+  batch.set("messages", "2:1", { ...blank, key: "2:1", with: "7" });
+  assert.equal(await applyItem(batch, edited(2)), undefined);
 });
 
 test("a notice without its message and an expired item show nothing", async () => {

@@ -195,7 +195,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Lists the handles of a user or group */
+        /** Lists the handles of a user or group. With the token of a group's owner, it reads at the group's home */
         get: operations["handles"];
         put?: never;
         post?: never;
@@ -232,7 +232,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Registers a device and returns its number, which is always the same for the same `install` */
+        /** Registers a device and returns its number, which is always the same for the same `install`. A token that is bound to a device can register only that device */
         post: operations["register_device"];
         delete?: never;
         options?: never;
@@ -250,7 +250,7 @@ export interface paths {
         get?: never;
         put?: never;
         post?: never;
-        /** Removes a device, so that messages are no longer kept for it */
+        /** Removes a device, so that messages are no longer kept for it, and tokens that are bound to it are refused */
         delete: operations["remove_device"];
         options?: never;
         head?: never;
