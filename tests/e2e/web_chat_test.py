@@ -141,6 +141,36 @@ def features():
         alice.shows(".message :is(.name, .text)", ["bob", "Anyone here?"])
 
 
+def refusals():
+    with chatting() as (cluster, alice, bob):
+        # The regions take turns, so alice's home acknowledges what the other one will refuse.
+        cluster.run("send", "--from", "bob", "--to", "alice", "Goodbye")
+        cluster.settle()
+        cluster.run("region", "kill", "sh")
+        cluster.run("contact", "block", "bob", "alice", "--via", "hk")
+        cluster.run("group", "remove", "crew", "--by", "carol", "--user", "alice", "--via", "hk")
+        cluster.run("region", "kill", "hk")
+        cluster.run("region", "start", "sh")
+        alice.shows("#status", ["Connected · home sh"])
+        alice.click("nav .name", "Launch crew")
+        alice.say(MARKUP)
+        alice.shows(".pending .text", [MARKUP])
+        cluster.run("send", "--from", "alice", "--to", "bob", "Wait")
+        alice.shows(".conversation:first-child .name", ["bob"])
+        cluster.run("region", "start", "hk")
+        blocked = ["Message not delivered: the recipient blocks you"]
+        no_member = ["Message not delivered: you were not a member"]
+        alice.shows("#error", blocked)
+        alice.shows(".undelivered", no_member)
+        alice.shows(".own .text", [MARKUP])
+        alice.shows("b, img, .pending", [])
+        alice.check_layout("undelivered")
+        alice.reload("bob")
+        alice.shows(".undelivered", blocked)
+        alice.click("nav .name", "Launch crew")
+        alice.shows(".undelivered", no_member)
+
+
 def check_second_tab(page, texts):
     url = page.run("return location.href")
     page.command("window", handle=page.command("window/new", type="tab")["handle"])
@@ -196,4 +226,4 @@ def faults():
 if __name__ == "__main__":
     require_chromium()
     build()
-    run_stories(sys.argv[1:], [features, faults])
+    run_stories(sys.argv[1:], [features, refusals, faults])

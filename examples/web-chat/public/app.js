@@ -4,6 +4,7 @@ import { describeCluster, findOrCreate } from "./accounts.js";
 import { urls } from "./config.js";
 import { ConversationList } from "./conversation_list.js";
 import { byId, inputById, onSubmit, showError } from "./dom.js";
+import { describeNotice } from "./format.js";
 import { Thread } from "./thread.js";
 
 /**
@@ -73,6 +74,9 @@ function showChat(client) {
   client.on("account", () => showStatus(client));
   client.on("failed", ({ operation }, error) => {
     if (operation !== "mark_read") showError(error);
+  });
+  client.on("undelivered", (notice) => {
+    if (notice.to !== thread?.peer.uin) showError(new Error(describeNotice(notice)));
   });
   client.start();
   byId("app").hidden = false;

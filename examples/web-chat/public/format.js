@@ -1,5 +1,20 @@
 /** @import { Schemas } from "@homeport/client" */
 
+const REASONS = new Map([
+  ["not_member", "you were not a member"],
+  ["blocked", "the recipient blocks you"],
+  ["no_account", "the account does not exist"],
+  ["key_reused", "it was lost in a failover"],
+  ["contacts_full", "the recipient has too many requests"],
+]);
+
+/** @param {Schemas["Undelivered"]} notice */
+export function describeNotice({ id, revision, reason }) {
+  let what = id ? "Message" : "Contact request";
+  if (revision) what = "Edit";
+  return `${what} not delivered: ${REASONS.get(reason) ?? reason}`;
+}
+
 /** @param {string | undefined} name */
 export function nameOf(name) {
   return name || "Deleted account";

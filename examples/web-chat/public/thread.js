@@ -3,7 +3,7 @@
 import { comparePositions, inReadingOrder, supersedes } from "@homeport/client";
 import { Composer } from "./composer.js";
 import { byId, element, showError, updateChildren } from "./dom.js";
-import { nameOf, textOf, timeOf } from "./format.js";
+import { describeNotice, nameOf, textOf, timeOf } from "./format.js";
 
 const PAGE = 30;
 const NEAR_END_PX = 80;
@@ -32,6 +32,7 @@ export class Thread {
       client.on("message", (message) => message.with === peer.uin && this.#add([message])),
       client.on("update", (message) => this.#messages.has(message.key) && this.#add([message])),
       client.on("failed", ({ key }) => this.#outgoing.delete(key) && this.#render()),
+      client.on("undelivered", () => this.#render()),
       client.watch(peer.uin, (signals) => this.#showSignals(signals)),
     ];
     document.onvisibilitychange = () => this.#render();
@@ -78,7 +79,13 @@ export class Thread {
   /** Scrolls to `fromEnd` pixels above the end. By default, only a reader at the end follows it. */
   #render(fromEnd = distanceFromEnd() < NEAR_END_PX ? 0 : undefined) {
     if (!this.#isOpen) return;
-    const bubbles = inReadingOrder(this.#messages.values()).map((message) => this.#bubble(message));
+    const messages = inReadingOrder(this.#messages.values());
+    const bubbles = messages.map((message) => this.#bubble(message));
+    for (const notice of this.client.undelivered.reverse()) {
+      if (notice.to !== this.peer.uin) continue;
+      const next = messages.findIndex(({ sent_at }) => sent_at > notice.received_at);
+      bubbles.splice(next < 0 ? messages.length : next, 0, this.#refusedBubble(notice));
+    }
     updateChildren(byId("messages"), [...bubbles, ...this.#pendingBubbles()]);
     if (fromEnd !== undefined) byId("scroller").scrollTop += distanceFromEnd() - fromEnd;
     if (!document.hidden) this.#markRead();
@@ -101,7 +108,24 @@ export class Thread {
       }
     }
     for (const key of this.#messages.keys()) this.#outgoing.delete(key);
-    return [...this.#outgoing.values()].map((text) => bubbleOf("own pending", text, "Sending…"));
+    const refused = new Set(this.client.undelivered.map((notice) => this.#keyOf(notice)));
+    const waiting = [...this.#outgoing].filter(([key]) => !refused.has(key));
+    return waiting.map(([, text]) => bubbleOf("own pending", text, "Sending…"));
+  }
+
+  /** @param {Schemas["Undelivered"]} notice */
+  #keyOf(notice) {
+    return `${this.client.user}:${notice.client_message_id}`;
+  }
+
+  /**
+   * Sync never returns a refused post, so its text is known only if it was typed here.
+   * @param {Schemas["Undelivered"]} notice
+   */
+  #refusedBubble(notice) {
+    const bubble = bubbleOf("own", this.#outgoing.get(this.#keyOf(notice)) ?? "", "");
+    bubble.append(warningOf(notice));
+    return bubble;
   }
 
   /** @param {ChatMessage} message */
@@ -121,6 +145,7 @@ export class Thread {
       recall.onclick = () => this.client.recall(message.key).catch(showError);
       bubble.append(edit, recall);
     }
+    if (message.undelivered) bubble.append(warningOf(message.undelivered));
     return bubble;
   }
 
@@ -133,6 +158,11 @@ export class Thread {
     byId("signals").textContent = text;
     byId("signals").classList.toggle("active", online || names.length > 0);
   }
+}
+
+/** @param {Schemas["Undelivered"]} notice */
+function warningOf(notice) {
+  return element("small", "undelivered", describeNotice(notice));
 }
 
 function distanceFromEnd() {
