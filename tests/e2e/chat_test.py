@@ -103,8 +103,41 @@ def chooses(cluster):
     c.wait_for("bob has that alone", lambda: new("bob", bobs) == ["/to alice", "for all", "for bob"])
 
 
+def edit_after_return(cluster):
+    """A post that was withheld from a former member does not hide its later edit."""
+    cluster.run("user", "create", "finn", "--home", "sh")
+    cluster.run("group", "create", "team", "--home", "sh", "--owner", "alice")
+    cluster.run("group", "join", "team", "--user", "finn")
+    cluster.run("send", "--from", "alice", "--group", "team", "--id", 77, "first")
+    cluster.settle()
+    cluster.run("group", "leave", "team", "--user", "finn")
+    cluster.run("edit", "--from", "alice", "--id", 77, "second")
+    cluster.settle()
+    finn = Terminal(cluster, "finn", "--group", "team")
+    posts = (one for one in map(json.loads, finn.process.stdout) if "event" not in one)
+    c.same(next(posts).get("recalled"), True)
+    cluster.run("group", "join", "team", "--user", "finn")
+    cluster.run("edit", "--from", "alice", "--id", 77, "third")
+    c.same(next(posts)["text"], "third")
+    finn.end()
+
+
+def undelivered(cluster):
+    """Alice's home acknowledges a line before it hears that Bob blocks her."""
+    cluster.cut()
+    cluster.run("contact", "block", "bob", "alice", "--via", "hk")
+    cluster.run("chat", "alice", "--to", "bob", stdin=b"too late\n")
+    cluster.heal()
+    cluster.settle()
+    (notice,) = cluster.json("sync", "alice")["undelivered"]
+    line = f"message {notice['id']} was not delivered to {notice['to']}: blocked"
+    for command in (["sync"], ["chat"], ["chat", "--output", "json"]):
+        done = cluster.attempt(*command, "alice")
+        c.same((done.returncode, done.stderr.decode().count(line)), (0, 1), " ".join(command))
+
+
 def main():
-    with c.Cluster("sh,hk,ca", **LIMITS) as cluster:
+    with c.Cluster("sh,hk,ca", wan=True, **LIMITS) as cluster:
         for name, home in (("alice", "sh"), ("bob", "hk"), ("carol", "ca")):
             cluster.run("user", "create", name, "--home", home)
         cluster.run("group", "create", "club", "--home", "ca")
@@ -151,6 +184,8 @@ def main():
             c.check("nobody" in failed.stderr, failed.stderr)
         else:
             raise AssertionError("nobody chats")
+        edit_after_return(cluster)
+        undelivered(cluster)
 
 
 main()
