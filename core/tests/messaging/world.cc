@@ -36,6 +36,7 @@ Evaluator& World::Open(int region, ShardId shard) {
   Primary& p = primary(region, shard);
   if (!p.open) {
     p.evaluator->Begin(WallMs(++now_ms_));
+    p.opened_at_ms = now_ms_;
     p.open = true;
   }
   return *p.evaluator;

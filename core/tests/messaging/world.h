@@ -44,6 +44,8 @@ class World {
 
   // The evaluator of a shard, with an entry open.
   Evaluator& Open(int region, ShardId shard);
+  // Returns the timestamp of the open entry.
+  int64_t OpenedAtMs(int region, ShardId shard) { return primary(region, shard).opened_at_ms; }
   // Runs when the open entry is committed.
   void WhenCommitted(int region, ShardId shard, OnCommit call);
   // Finishes the open entry, if it holds anything.
@@ -91,6 +93,7 @@ class World {
   struct Primary {
     std::unique_ptr<Evaluator> evaluator;
     bool open = false;
+    int64_t opened_at_ms = 0;
     std::vector<OnCommit> calls;
     std::deque<Drafted> finished;
     size_t committed = 0;  // by this evaluator, not applied yet

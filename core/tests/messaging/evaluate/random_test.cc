@@ -21,17 +21,22 @@ struct Twin {
     MessageId id;
     Uin sender;
     std::string body;
+    int64_t sent_at_ms = 0;
   };
   std::map<std::pair<Uin, Uin>, std::vector<std::string>> direct;  // (sender, receiver): bodies
   std::map<Uin, std::vector<Posted>> groups;                       // by group_seq - 1
   std::map<Uin, std::set<Uin>> members;
   std::map<std::pair<Uin, Uin>, std::vector<uint64_t>> fanned_out;  // (user, group): seqs
+  std::map<Uin, std::map<int64_t, std::set<Uin>>> members_since;    // By group and time.
   std::set<Uin> created;
   std::map<Uin, std::map<std::tuple<StreamId, Seq, size_t>, Posted>> waiting;  // for a group
 
   void Post(Uin group, const Posted& posted) {
     groups[group].push_back(posted);
-    for (const Uin user : members[group]) {
+    // A post goes to the members as of its sending, unless it is older than the group.
+    const auto later = members_since[group].upper_bound(posted.sent_at_ms);
+    const bool is_older = later == members_since[group].begin();
+    for (const Uin user : is_older ? members[group] : std::prev(later)->second) {
       if (user != posted.sender) fanned_out[{user, group}].push_back(groups[group].size());
     }
   }
@@ -39,7 +44,8 @@ struct Twin {
     if (created.contains(group)) return Post(group, posted);
     waiting[group][{source, seq, waiting[group].size()}] = posted;
   }
-  void Create(Uin uin) {
+  void Create(Uin uin, int64_t at_ms) {
+    members_since[uin][at_ms] = {};
     created.insert(uin);
     for (const auto& [place, posted] : waiting[uin]) Post(uin, posted);
     waiting.erase(uin);
@@ -154,7 +160,11 @@ class RandomRun {
   // The client of a wish asks for it, possibly again while an earlier try is on its way.
   void Try(const std::shared_ptr<Wish>& wish, bool must_work = false) {
     const ShardId shard = ShardOfCommand(wish->command, world_.shards());
+    // Entries stay open for long here, and a post must have the time of its sending.
+    const auto* send = std::get_if<SendMessage>(&wish->command);
+    if (send != nullptr && send->to_group) world_.Finish(wish->region, shard);
     const CommandResult result = world_.Open(wish->region, shard).Execute(wish->command);
+    const int64_t at_ms = world_.OpenedAtMs(wish->region, shard);
     if (!result.status.ok()) {
       // The account a wish needs may not be created yet; at the end all are.
       ASSERT_EQ(result.status.code(), Code::kBadRequest) << result.status;
@@ -167,7 +177,8 @@ class RandomRun {
     }
     if (!result.changed) return Repeated(wish);
     ASSERT_EQ(wish->message, MessageId()) << "a committed send was done again";
-    world_.WhenCommitted(wish->region, shard, [this, wish, result] { Committed(wish, result); });
+    world_.WhenCommitted(wish->region, shard,
+                         [this, wish, result, at_ms] { Committed(wish, result, at_ms); });
   }
 
   // Nothing was to change. For a message that holds only once the first try is committed; joins and
@@ -182,18 +193,20 @@ class RandomRun {
     }
   }
 
-  void Committed(const std::shared_ptr<Wish>& wish, const CommandResult& result) {
+  void Committed(const std::shared_ptr<Wish>& wish, const CommandResult& result, int64_t at_ms) {
     wish->done = true;
     if (const auto* create = std::get_if<CreateAccount>(&wish->command)) {
-      twin_.Create(create->uin);
+      twin_.Create(create->uin, at_ms);
     } else if (const auto* send = std::get_if<SendMessage>(&wish->command)) {
       wish->message = result.message;
       bodies_[result.message] = send->body;
       if (!send->to_group) twin_.direct[{send->from, send->to}].push_back(send->body);
     } else if (const auto* join = std::get_if<JoinGroup>(&wish->command)) {
       EXPECT_TRUE(twin_.members[join->group].insert(join->user).second);
+      twin_.members_since[join->group][at_ms] = twin_.members[join->group];
     } else if (const auto* leave = std::get_if<LeaveGroup>(&wish->command)) {
       EXPECT_EQ(twin_.members[leave->group].erase(leave->user), 1u);
+      twin_.members_since[leave->group][at_ms] = twin_.members[leave->group];
     }
   }
 
@@ -202,7 +215,7 @@ class RandomRun {
       const AddressedIntent in = DecodePendingIntent(pending.bytes).value();
       if (in.intent.kind != IntentKind::kPost) return;
       const Twin::Posted posted{in.intent.message.id, in.intent.message.sender,
-                                in.intent.message.body};
+                                in.intent.message.body, in.intent.message.sent_at_ms};
       const Uin group = in.target.users.front();
       world_.WhenCommitted(region, shard, [this, group, posted, pending] {
         if (!twin_.created.contains(group)) ++seen_.waited;
