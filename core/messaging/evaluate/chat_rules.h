@@ -54,8 +54,15 @@ void RefuseDelivery(Evaluator::Impl& shard, Uin to, const Message& message,
                     Undelivered::Reason reason);
 // Puts such a report into its sender's inbox.
 void FileUndelivered(Evaluator::Impl& shard, Uin user, const Undelivered& notice);
-// Returns whether a failed region's tail would overwrite the row. A command must then write the row
-// even if it changes nothing, because the command is later than the tail.
+// Returns whether a failed region's tail would overwrite the row.
 bool IsOpenToTail(Evaluator::Impl& shard, const std::string& key);
+// Call this for a command that leaves a field of the row as it is. If a tail changes the field
+// later, its row becomes a conflict.
+void ConfirmField(Evaluator::Impl& shard, const std::string& key, std::string_view field);
+// The fields, besides those of a profile. The hashes of these names are stored.
+inline constexpr std::string_view kTitleField = "title", kClosedField = "closed",
+                                  kOwnerField = "owner", kBlockedField = "blocked",
+                                  kRemarkField = "remark", kRelationField = "relation",
+                                  kValueField = "value";
 
 }  // namespace homeport::core

@@ -122,7 +122,10 @@ CommandResult Evaluator::Impl::operator()(const SetProfile& command) {
   }
   CommandResult result;
   result.changed = wanted != account->fields;
-  if (!result.changed && !IsOpenToTail(*this, key)) return result;
+  if (!result.changed) {
+    for (const ProfileField& field : command.fields) ConfirmField(*this, key, field.name);
+    return result;
+  }
   account->fields = std::move(wanted);
   PutChanged(std::move(*account));
   return result;

@@ -17,25 +17,10 @@ Intent Telling(ContactChange change) {
   return intent;
 }
 
-// A command that changes nothing is still later than a failed region's tail. These two write the
-// user's half, or the block and the remark, again if that tail would otherwise replace them.
-CommandResult ConfirmHalf(Evaluator::Impl& shard, Uin user, Uin peer, bool wants,
-                          CommandResult result) {
-  if (!result.status.ok() || result.changed) return result;
-  Contact contact = shard.FindContact(user, peer).value_or(Contact());
-  const MastershipEpoch epoch = shard.view.ResidenceOf(user).at.epoch;
-  if (contact.mine.at.epoch.takeover >= epoch.takeover) return result;
-  contact.mine.at = {epoch, contact.mine.at.version + 1};
-  contact.mine.wants = wants;
-  shard.SendTo(
-      peer, Telling({user, contact.mine, shard.FindContact(peer, user).value_or(Contact()).text}));
-  shard.PutContact(user, peer, std::move(contact));
-  return result;
-}
-
-CommandResult ConfirmOwn(Evaluator::Impl& shard, Uin user, Uin peer, CommandResult result) {
-  if (result.status.ok() && IsOpenToTail(shard, ContactKey(shard.shard(), user, peer))) {
-    shard.PutContact(user, peer, shard.FindContact(user, peer).value_or(Contact()), /*own=*/true);
+CommandResult ConfirmIfUnchanged(Evaluator::Impl& shard, Uin user, Uin peer, std::string_view field,
+                                 CommandResult result) {
+  if (result.status.ok() && !result.changed) {
+    ConfirmField(shard, ContactKey(shard.shard(), user, peer), field);
   }
   return result;
 }
@@ -103,29 +88,29 @@ CommandResult Evaluator::Impl::operator()(const AskContact& command) {
   if (CheckContact(command.user, command.peer).ok() && Blocks(command.peer, command.user)) {
     return Refused(Status::Refused("the receiver blocks the sender"));
   }
-  return ConfirmHalf(*this, command.user, command.peer, /*wants=*/true,
-                     ChangeContact(command.user, command.peer, command.text, Want));
+  return ConfirmIfUnchanged(*this, command.user, command.peer, kRelationField,
+                            ChangeContact(command.user, command.peer, command.text, Want));
 }
 
 CommandResult Evaluator::Impl::operator()(const DeleteContact& command) {
-  return ConfirmHalf(*this, command.user, command.peer, /*wants=*/false,
-                     ChangeContact(command.user, command.peer, "", Unwant));
+  return ConfirmIfUnchanged(*this, command.user, command.peer, kRelationField,
+                            ChangeContact(command.user, command.peer, "", Unwant));
 }
 
 CommandResult Evaluator::Impl::operator()(const BlockContact& command) {
   const auto block = [&](Contact* contact, MastershipEpoch) {
     return std::exchange(contact->blocked, command.blocked) != command.blocked;
   };
-  return ConfirmOwn(*this, command.user, command.peer,
-                    ChangeContact(command.user, command.peer, "", block));
+  return ConfirmIfUnchanged(*this, command.user, command.peer, kBlockedField,
+                            ChangeContact(command.user, command.peer, "", block));
 }
 
 CommandResult Evaluator::Impl::operator()(const RemarkContact& command) {
   const auto remark = [&](Contact* contact, MastershipEpoch) {
     return std::exchange(contact->remark, command.remark) != command.remark;
   };
-  return ConfirmOwn(*this, command.user, command.peer,
-                    ChangeContact(command.user, command.peer, command.remark, remark));
+  return ConfirmIfUnchanged(*this, command.user, command.peer, kRemarkField,
+                            ChangeContact(command.user, command.peer, command.remark, remark));
 }
 
 void Evaluator::Impl::LearnContact(Uin user, const ContactChange& change) {

@@ -65,12 +65,20 @@ void EraseRows(Evaluator::Impl& shard, Uin uin, const std::string& from) {
 
 // A failed region's tail is dropped for a deleted user, except for what concerns other accounts.
 void UnlinkTail(Evaluator::Impl& shard, Uin user, const TailNews& tail) {
+  const auto mark =
+      shard.view.FindLive(FailoverMarkKey(shard.shard(), tail.takeover, shard.options.self));
+  const int64_t failover_ms = mark ? static_cast<int64_t>(DecodeNumber(*mark)) : shard.now_ms();
+  const int64_t forgotten_ms = failover_ms - WallMs(shard.options.messaging.RetryWindow()).count();
   for (const Message& message : tail.messages) {
     const auto row = std::ranges::find(
         tail.rows, shard.RememberedKeyOf(user, kSentByOwner, message.client_message),
         &TailRow::key);
     const auto sent = row != tail.rows.end() ? DecodeRemembered(row->value) : std::nullopt;
     if (!sent || sent->to == Uin()) continue;
+    // A rebuilt tail also has messages that their recipients got long ago, and have forgotten.
+    const bool is_rebuilt =
+        tail.written_at.count() > std::max(message.sent_at_ms, message.edited_at_ms);
+    if (is_rebuilt && message.sent_at_ms < forgotten_ms) continue;
     Intent accepted;
     accepted.kind = IntentKind::kAccepted;
     accepted.message = message;
@@ -173,7 +181,7 @@ void TakeForDeleted(Evaluator::Impl& shard, Uin uin, const Intent& intent) {
       return;
     case IntentKind::kContact:
       if (intent.contact.half.wants) EndContact(shard, uin, intent.contact.from);
-      return;
+      [[fallthrough]];
     default:
       return ReportUndelivered(shard, uin, intent, Undelivered::Reason::kNoAccount);
   }

@@ -42,7 +42,11 @@ Stamp EditInGroup(Evaluator::Impl& shard, Uin group, const Remembered& copy, con
       row.message.epoch = was->message.epoch;
       row.posted_us = was->posted_us;
     }
+    if (next.epoch != MastershipEpoch()) {
+      row.withheld_from = Roster(shard, group).AbsentFrom(row, {edited_us, next.version.value()});
+    }
     shard.Put(GroupMessageKey(shard.shard(), group, copy.group_seq), next, EncodeGroupMessage(row));
+    row.withheld_from.clear();
   }
   Roster(shard, group).FanOut(next.version.value(), row, [&](const MemberHistory& member) {
     return member.Receives(MomentOf(row)) && member.MayRead({edited_us, next.version.value()});

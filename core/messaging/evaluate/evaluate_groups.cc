@@ -57,24 +57,22 @@ CommandResult Evaluator::Impl::operator()(const JoinGroup& command) {
   }
   if (Status bad = CheckMember(command.user); !bad.ok()) return Refused(std::move(bad));
   CommandResult result;
-  if (view.MembersOf(command.group).Contains(command.user)) {
-    Roster(*this, command.group).Confirm(command.user);
-    return result;
-  }
+  const bool is_member = view.MembersOf(command.group).Contains(command.user);
+  // A member who could not join again must not override a removal that is in a tail.
   if (FindGroup(command.group).closed) {
+    if (is_member) return result;
     return Refused(Status::Refused("the group is closed, so only its owner can add members"));
   }
   if (const Uin owner = view.ResidenceOf(command.group).owner;
       owner != Uin() && Blocks(owner, command.user)) {
-    return Refused(Status::Refused("the group's owner blocks this user"));
+    return is_member ? result : Refused(Status::Refused("the group's owner blocks this user"));
+  }
+  if (is_member) {
+    Roster(*this, command.group).Confirm(command.user);
+    return result;
   }
   result.status = AddTo(command.group, command.user, &result.changed);
-  if (result.changed) PostEvent(command.group, command.user, {GroupEventKind::kJoined, {}, {}});
-  // An owner who had left the group may have been deleted since.
-  if (const Uin owner = view.ResidenceOf(command.group).owner;
-      result.changed && owner != Uin() && view.ResidenceOf(owner).is_deleted) {
-    RemoveDeletedMember(*this, command.group, owner);
-  }
+  if (result.changed) Roster(*this, command.group).AnnounceJoin(command.user);
   return result;
 }
 
@@ -139,8 +137,11 @@ CommandResult Evaluator::Impl::operator()(const RenameGroup& command) {
   AccountInfo group = FindGroup(command.group);
   CommandResult result;
   result.changed = std::exchange(group.title, command.title) != command.title;
-  if (result.changed || IsOpenToTail(*this, AccountKey(shard(), group.uin))) PutChanged(group);
-  if (!result.changed) return result;
+  if (!result.changed) {
+    ConfirmField(*this, AccountKey(shard(), group.uin), kTitleField);
+    return result;
+  }
+  PutChanged(group);
   PostEvent(command.group, command.by, {GroupEventKind::kRenamed, {}, command.title});
   return result;
 }
@@ -152,8 +153,11 @@ CommandResult Evaluator::Impl::operator()(const CloseGroup& command) {
   AccountInfo group = FindGroup(command.group);
   CommandResult result;
   result.changed = std::exchange(group.closed, command.closed) != command.closed;
-  if (result.changed || IsOpenToTail(*this, AccountKey(shard(), group.uin))) PutChanged(group);
-  if (!result.changed) return result;
+  if (!result.changed) {
+    ConfirmField(*this, AccountKey(shard(), group.uin), kClosedField);
+    return result;
+  }
+  PutChanged(group);
   const auto kind = command.closed ? GroupEventKind::kClosed : GroupEventKind::kOpened;
   PostEvent(command.group, command.by, {kind, {}, {}});
   return result;
@@ -209,8 +213,11 @@ CommandResult Evaluator::Impl::operator()(const TransferGroup& command) {
   AccountInfo group = FindGroup(command.group);
   CommandResult result;
   result.changed = std::exchange(group.owner, command.to) != command.to;
-  if (result.changed || IsOpenToTail(*this, AccountKey(shard(), group.uin))) PutChanged(group);
-  if (!result.changed) return result;
+  if (!result.changed) {
+    ConfirmField(*this, AccountKey(shard(), group.uin), kOwnerField);
+    return result;
+  }
+  PutChanged(group);
   PostEvent(command.group, command.by, {GroupEventKind::kTransferred, command.to, {}});
   return result;
 }
@@ -308,6 +315,7 @@ void Evaluator::Impl::PostToGroup(Uin group, const Residence& residence, const I
   std::string key = RememberedKeyOf(group, message.sender, message.client_message);
 
   Roster roster(*this, group);
+  if (post.kind != IntentKind::kAccepted) roster.ReconcileOverdue();
   const bool is_edit = message.revision != Stamp();
   const int64_t written_ms = is_edit ? message.edited_at_ms : message.sent_at_ms;
   if (!roster.MayPost(post, written_ms)) {

@@ -75,7 +75,10 @@ CommandResult Evaluator::Impl::ChangeRecord(Uin user, std::string_view table, st
   CommandResult result;
   result.version = version;
   const bool same = known.has_value() ? value == known->value : !value.has_value();
-  if (same && !IsOpenToTail(*this, row_key)) return result;
+  if (same) {
+    ConfirmField(*this, row_key, kValueField);
+    return result;
+  }
   std::string table_key = RecordTableKey(shard(), user, table);
   RecordTable totals =
       DecodeRecordTable(view.FindLive(table_key).value_or(std::string())).value_or(RecordTable());
@@ -84,7 +87,7 @@ CommandResult Evaluator::Impl::ChangeRecord(Uin user, std::string_view table, st
   if (revokes) {  // No limit applies, or a user could fill its tables to prevent a revocation.
     totals = {totals.last + 1, totals.records + (row.has_value() ? 0 : 1), bytes};
   } else if (Status bad = CountRecord(user, !row.has_value(), bytes, &totals); !bad.ok()) {
-    return same ? result : Refused(std::move(bad));
+    return Refused(std::move(bad));
   }
   const Stamp stamp{view.ResidenceOf(user).at.epoch, Version(totals.last)};
   Put(table_key, stamp, EncodeRecordTable(totals));
@@ -97,7 +100,7 @@ CommandResult Evaluator::Impl::ChangeRecord(Uin user, std::string_view table, st
     const FeedType type = value ? FeedType::kRecordPut : FeedType::kRecordDeleted;
     draft->Note(NoteOfRow(type, AccountKind::kUser, row_key, stamp));
   }
-  result.changed = !same;
+  result.changed = true;
   result.version = stamp;
   return result;
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/messaging/evaluate/evaluator_impl.h"
+#include "core/messaging/failover/confirmed.h"
 #include "core/messaging/failover/conflicts.h"
 #include "core/messaging/failover/missed.h"
 #include "core/messaging/failover/released_names.h"
@@ -22,8 +23,6 @@ namespace homeport::core {
 
 namespace {
 
-// The clocks of two regions are not further apart.
-constexpr int64_t kClocksApartMs = 60'000;
 // A step of what a member has missed ends after so many messages, or when the entry is so large.
 constexpr uint64_t kMissedPerStepMax = 1000;
 constexpr uint64_t kMissedEntryBytesMax = 1 << 20;
@@ -63,26 +62,34 @@ bool IsSameMessage(const Remembered& a, const Remembered& b) {
          (a.to == b.to && (a.fingerprint == 0 || IsRetryOf(b.fingerprint, a.fingerprint)));
 }
 
-// Reconciles the member row `news.rows[at]`, and sends the user the posts that it has missed.
-void LearnMember(Evaluator::Impl& shard, Uin group, const TailNews& news, size_t at) {
-  const Uin user = UserOfMemberKey(news.rows[at].key);
-  Roster roster(shard, group);
-  const MemberHistory tail = HistoryInTail(news.rows, at);
-  const MemberHistory before = roster.HistoryOf(user);
-  roster.Merge(user, tail, /*has_row=*/true);
-  shard.LearnRow(group, news.rows[at], news);
-  roster.Settle(user);
-  const auto join = std::ranges::find_if(tail.changes, [&](const MemberChange& change) {
-    const MemberChange* known = before.LastUntil(change.at_us);
-    const bool is_new = known == nullptr || known->at_us != change.at_us || known->is_pending;
-    return change.is_member && change.at_us != 0 && is_new;
-  });
-  if (join == tail.changes.end()) return;
-  const int64_t joined_ms = join->at_us / 1000;
-  shard.SendMissed(group,
-                   {user, joined_ms, shard.LastPostedBefore(group, joined_ms - kClocksApartMs),
-                    shard.view.GroupSeqOf(group)},
-                   news);
+Confirmed ConfirmedFor(const Evaluator::Impl& shard, const std::string& key) {
+  return Confirmed(shard.view.FindLive(Confirmed::KeyFor(shard.shard(), key)).value_or(""));
+}
+
+// REQUIRES: the row's value differs from the current one.
+bool ChangesConfirmedField(const Evaluator::Impl& shard, const TailRow& row, uint32_t failover) {
+  const Table table = TableOf(row.key);
+  if (table != Table::kRecord && table != Table::kContact && table != Table::kAccount) return false;
+  const Confirmed confirmed = ConfirmedFor(shard, row.key);
+  const auto has = [&](std::string_view field) { return confirmed.Has(row.key, field, failover); };
+  if (table == Table::kRecord) return has(kValueField);
+  const std::string current = shard.view.FindLive(row.key).value_or("");
+  if (table == Table::kContact) {
+    const Contact ours = DecodeContact(current).value_or(Contact());
+    const Contact theirs = DecodeContact(row.value).value_or(Contact());
+    return (ours.blocked != theirs.blocked && has(kBlockedField)) ||
+           (ours.remark != theirs.remark && has(kRemarkField));
+  }
+  const AccountInfo ours = DecodeAccount(current).value_or(AccountInfo());
+  const AccountInfo theirs = DecodeAccount(row.value).value_or(AccountInfo());
+  const auto differs = [&](const ProfileField& one) {
+    return std::ranges::count(ours.fields, one) != std::ranges::count(theirs.fields, one) &&
+           has(one.name);
+  };
+  return (ours.title != theirs.title && has(kTitleField)) ||
+         (ours.closed != theirs.closed && has(kClosedField)) ||
+         (ours.owner != theirs.owner && has(kOwnerField)) ||
+         std::ranges::any_of(ours.fields, differs) || std::ranges::any_of(theirs.fields, differs);
 }
 
 }  // namespace
@@ -164,8 +171,8 @@ void Evaluator::Impl::LearnTail(Uin owner, const TailNews& news) {
   for (const TailRow& row : news.rows) {
     if (is_its(row) && IsPreview(row)) {
       Roster(*this, owner)
-          .Merge(*UserOfHistoryKey(row.key), MemberHistory::Of(Row{{}, false, row.value}, {}),
-                 /*has_row=*/false);
+          .Preview(*UserOfHistoryKey(row.key), MemberHistory::Of(Row{{}, false, row.value}, {}),
+                   news.takeover);
     }
     if (is_its(row) && TableOf(row.key) == Table::kAccount) {
       CreateFromTail(owner, row, news.takeover);
@@ -183,7 +190,7 @@ void Evaluator::Impl::LearnTail(Uin owner, const TailNews& news) {
         TableOf(row.key) == Table::kAccount ? DecodeAccount(row.value) : std::nullopt;
     if (account && account->is_deleted) return BeginDeletion(*this, owner);
     if (TableOf(row.key) == Table::kMember) {
-      LearnMember(*this, owner, news, at);
+      Roster(*this, owner).Reconcile(row, HistoryInTail(news.rows, at), news);
     } else {
       LearnRow(owner, row, news);
     }
@@ -296,8 +303,9 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
   }
   const TailDecision decision = DecideTailRow(facts);
   if (decision.action == TailAction::kSkip) return;
-  const bool is_applied =
-      decision.action == TailAction::kApply && TakeRow(owner, row, MemberCause::kTail).ok();
+  const bool is_applied = decision.action == TailAction::kApply &&
+                          !ChangesConfirmedField(*this, row, news.takeover) &&
+                          TakeRow(owner, row, MemberCause::kTail).ok();
   const bool is_taken = is_applied || decision.action == TailAction::kAccept;
   if (!is_taken && decision.lists_conflict) AddConflict(owner, row, news);
   if (is_taken && decision.drops_conflict) DropConflict(owner, row, news);
@@ -345,6 +353,17 @@ bool IsOpenToTail(Evaluator::Impl& shard, const std::string& key) {
   const std::optional<Taken> taken = shard.FindTaken(owner, key);
   return taken &&
          (taken->last.as == last || std::ranges::count(taken->others, last, &TakenNote::as) > 0);
+}
+
+void ConfirmField(Evaluator::Impl& shard, const std::string& key, std::string_view field) {
+  const Uin owner = OwnerOfKey(key);
+  const uint32_t failover = shard.view.ResidenceOf(owner).at.epoch.takeover;
+  // A relation has a stamp of its own.
+  if (failover == 0 || (field != kRelationField && !IsOpenToTail(shard, key))) return;
+  Confirmed confirmed = ConfirmedFor(shard, key);
+  if (confirmed.Has(key, field, failover)) return;
+  confirmed.Add(key, field, failover);
+  shard.PutNext(Confirmed::KeyFor(shard.shard(), key), owner, confirmed.Encode());
 }
 
 bool Evaluator::Impl::StandsAlready(Uin owner, const TailRow& row) const {
@@ -409,7 +428,7 @@ Status Evaluator::Impl::TakeMember(Uin group, Uin user, bool joins, MemberCause 
   if (joins) {
     bool changed = false;
     RETURN_IF_ERROR(AddTo(group, user, &changed, cause));
-    if (changed) PostEvent(group, user, {GroupEventKind::kJoined, {}, {}});
+    if (changed) Roster(*this, group).AnnounceJoin(user);
     return {};
   }
   RETURN_IF_ERROR(CheckMayLeave(group, user));
@@ -571,15 +590,26 @@ void Evaluator::Impl::TakeDevice(Uin user, const TailRow& row, const TailNews& n
   const Stamp last = LastChangeOf(row.key);
   const bool is_free = IsUnchangedSince(news.takeover, row.stamp, last) ||
                        (before.has_value() && before->last.as == last);
+  const auto current = DecodeDevice(view.FindLive(row.key).value_or(""));
   if (row.deleted) {
-    if (!is_free) return;
+    // A rename does not save a device, but a later device may have been given the same number.
+    if (!is_free && !(current && current->registered_at_ms < WrittenAtMs(row, news))) return;
     // Also one that is not here: an older copy may still come, from another dead region.
     std::erase_if(Count(user).devices, [&](const auto& one) { return one.number == number; });
     return Delete(row.key, {view.ResidenceOf(user).at.epoch, NextAccountVersion(user)});
   }
   if (!is_free) return;  // it was removed since
   const auto device = DecodeDevice(row.value);
-  if (is_there || !device.has_value() || counters.devices.size() >= kDevicesMax) return;
+  if (!device.has_value()) return;
+  const auto put = [&] {
+    const Stamp as{view.ResidenceOf(user).at.epoch, NextAccountVersion(user)};
+    Put(row.key, as, row.value);
+    NoteTaken(user, row.key, {news.takeover, row.stamp, as});
+  };
+  const bool is_renamed =
+      current && current->install == device->install && current->name != device->name;
+  if (is_renamed && (!before || before->last.stamp < row.stamp)) put();
+  if (is_there || counters.devices.size() >= kDevicesMax) return;
   for (const DevicePosition& one : counters.devices) {
     const auto known = view.FindLive(DeviceKey(shard(), user, one.number));
     const auto same = known.has_value() ? DecodeDevice(*known) : std::nullopt;
@@ -590,16 +620,28 @@ void Evaluator::Impl::TakeDevice(Uin user, const TailRow& row, const TailNews& n
                                   [&](const auto& one) { return one.number > number; });
   changed.devices.insert(place, {number, news.written_at.count(), changed.floor});
   changed.last_device = std::max(changed.last_device, number);
-  const Stamp as{view.ResidenceOf(user).at.epoch, NextAccountVersion(user)};
-  Put(row.key, as, row.value);
-  NoteTaken(user, row.key, {news.takeover, row.stamp, as});
+  put();
 }
 
 // The newest half wins, as everywhere (contact.h).
 void Evaluator::Impl::LearnHalves(Uin user, Uin peer, const Contact& theirs) {
   Contact contact = FindContact(user, peer).value_or(Contact());
   const bool is_new = theirs.mine.at > contact.mine.at;
-  if (is_new) contact.mine = theirs.mine;
+  const std::string key = ContactKey(shard(), user, peer);
+  const MastershipEpoch epoch = view.ResidenceOf(user).at.epoch;
+  if (is_new &&
+      ConfirmedFor(*this, key).Has(key, kRelationField, theirs.mine.at.epoch.takeover + 1)) {
+    // The tail's half also reaches the peer, so the user's later choice must outrank it there.
+    contact.mine.wants =
+        contact.relation() == Relation::kAsked || contact.relation() == Relation::kFriends;
+    contact.mine.at = {epoch, theirs.mine.at.version + 1};
+    Intent intent;
+    intent.kind = IntentKind::kContact;
+    intent.contact = {user, contact.mine, FindContact(peer, user).value_or(Contact()).text};
+    SendTo(peer, std::move(intent));
+  } else if (is_new) {
+    contact.mine = theirs.mine;
+  }
   const bool hears = Learn(&contact, theirs.peers);
   if (hears) contact.text = theirs.text;
   if (is_new || hears) PutContact(user, peer, std::move(contact));

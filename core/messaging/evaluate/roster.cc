@@ -12,6 +12,10 @@ constexpr int64_t kUncheckedUs = -1;
 constexpr int64_t kSkewToleratedUs = 1'000'000;
 // If the group's clock is this far ahead of the wall clock, one of them has been wrong.
 constexpr int64_t kClockFaultUs = 60'000'000;
+// The clocks of two regions are not further apart.
+constexpr int64_t kClocksApartMs = 60'000;
+constexpr int64_t kOverdueAfterMs = 600'000;
+constexpr size_t kOverduePerPostMax = 16;
 
 }  // namespace
 
@@ -90,18 +94,66 @@ void Roster::Confirm(Uin user) {
   }
 }
 
-void Roster::Merge(Uin user, const MemberHistory& tail, bool has_row) {
+void Roster::AnnounceJoin(Uin user) {
+  shard_.PostEvent(group_, user, {GroupEventKind::kJoined, {}, {}});
+  const Uin owner = shard_.view.ResidenceOf(group_).owner;
+  if (owner != Uin() && shard_.view.ResidenceOf(owner).is_deleted) {
+    RemoveDeletedMember(shard_, group_, owner);
+  }
+}
+
+void Roster::Preview(Uin user, const MemberHistory& tail, uint32_t failover) {
   MemberHistory history = HistoryOf(user);
-  history.Merge(tail, shard_.view.GroupSeqOf(group_), has_row);
+  history.Merge(tail, failover, shard_.view.GroupSeqOf(group_), /*has_row=*/false);
+  if (tail.row >= history.awaited.stamp) {
+    history.awaited = {tail.row, tail.is_member(), failover, shard_.now_ms()};
+  }
   Store(user, history);
 }
 
-void Roster::Settle(Uin user) {
-  MemberHistory history = HistoryOf(user);
-  const bool is_member = shard_.view.MembersOf(group_).Contains(user);
-  if (history.is_member() == is_member) return;
-  AddChange(&history, is_member, MemberCause::kTail);
+void Roster::Reconcile(const TailRow& row, const MemberHistory& tail, const TailNews& news) {
+  const Uin user = UserOfMemberKey(row.key);
+  const MemberHistory before = HistoryOf(user);
+  MemberHistory history = before;
+  history.Merge(tail, news.takeover, shard_.view.GroupSeqOf(group_), /*has_row=*/true);
   Store(user, history);
+  shard_.LearnRow(group_, row, news);
+
+  history = HistoryOf(user);
+  const bool is_member = shard_.view.MembersOf(group_).Contains(user);
+  if (history.is_member() != is_member) {  // The row was not applied.
+    AddChange(&history, is_member, MemberCause::kTail);
+    Store(user, history);
+  }
+
+  const auto join = std::ranges::find_if(tail.changes, [&](const MemberChange& change) {
+    const MemberChange* known = before.LastUntil(change.at_us);
+    const bool is_new = known == nullptr || known->at_us != change.at_us || known->is_pending;
+    return change.is_member && change.at_us != 0 && is_new;
+  });
+  if (join == tail.changes.end()) return;
+  const int64_t joined_ms = join->at_us / 1000;
+  shard_.SendMissed(group_,
+                    {user, joined_ms, shard_.LastPostedBefore(group_, joined_ms - kClocksApartMs),
+                     shard_.view.GroupSeqOf(group_)},
+                    news);
+}
+
+void Roster::ReconcileOverdue() {
+  if (shard_.view.ResidenceOf(group_).at.epoch.takeover == 0) return;
+  size_t done = 0;
+  for (const Uin user : ChangedSince({INT64_MAX - 1, UINT64_MAX})) {
+    MemberHistory tail = HistoryOf(user);
+    const MemberHistory::AwaitedRow awaited = tail.awaited;
+    if (!tail.has_pending() || shard_.now_ms() - awaited.since_ms < kOverdueAfterMs) continue;
+    std::erase_if(tail.changes, [](const MemberChange& change) { return !change.is_pending; });
+    for (MemberChange& change : tail.changes) change.is_pending = false;
+    const int64_t at_ms = tail.changes.back().at_us / 1000;
+    Reconcile({MemberKey(shard_.shard(), group_, user), awaited.stamp, !awaited.is_member,
+               awaited.is_member ? EncodeMember(at_ms) : ""},
+              tail, {awaited.failover, WallMs(at_ms), {}, {}});
+    if (++done == kOverduePerPostMax) return;
+  }
 }
 
 // The result lies between the last change that the sender's home knew and the arrival, so a wrong
@@ -152,6 +204,15 @@ std::set<Uin> Roster::ChangedSince(const GroupMoment& since) {
     for (const Uin user : users) index.Note(user, HistoryOf(user));
   }
   return index.Since(since);
+}
+
+std::vector<Uin> Roster::AbsentFrom(const GroupMessage& post, const GroupMoment& edit) {
+  std::vector<Uin> users;
+  for (const Uin user : ChangedSince(MomentOf(post))) {
+    const MemberHistory history = HistoryOf(user);
+    if (history.MayHold(MomentOf(post)) && !history.MayRead(edit)) users.push_back(user);
+  }
+  return users;
 }
 
 void Roster::FanOut(uint64_t group_seq, const GroupMessage& post,

@@ -30,10 +30,16 @@ class Roster {
   // Call this for a command that changes nothing. After a failover it writes the row again, so that
   // the tail cannot silently undo the command.
   void Confirm(Uin user);
-  // Adds a failed region's changes. `has_row` is as in MemberHistory::Merge.
-  void Merge(Uin user, const MemberHistory& tail, bool has_row);
-  // Restores the invariant, after a tail's member row was not applied.
-  void Settle(Uin user);
+  // Posts the event of a user's own join, and replaces an owner who has been deleted.
+  void AnnounceJoin(Uin user);
+
+  // The first pass over a tail: adds its changes to the history, as pending.
+  void Preview(Uin user, const MemberHistory& tail, uint32_t failover);
+  // The second pass: decides on the member row, and sends the user the posts that it has missed.
+  void Reconcile(const TailRow& row, const MemberHistory& tail, const TailNews& news);
+  // Does the same for changes that have long been pending. Their second pass never comes if the
+  // tail was lost meanwhile, or if this cluster was restored from a backup of that time.
+  void ReconcileOverdue();
 
   // Returns the time on the group's clock of what the intent's sender wrote at `written_ms`.
   int64_t TimeOf(const Intent& intent, int64_t written_ms) const;
@@ -43,6 +49,9 @@ class Roster {
   // history `is_recipient` accepts. It must accept those who have been members ever since the post.
   void FanOut(uint64_t group_seq, const GroupMessage& post,
               const std::function<bool(const MemberHistory&)>& is_recipient);
+
+  // Returns the users who may hold the post, but may not read this edit of it.
+  std::vector<Uin> AbsentFrom(const GroupMessage& post, const GroupMoment& edit);
 
  private:
   void AddChange(MemberHistory* history, bool is_member, MemberCause cause);

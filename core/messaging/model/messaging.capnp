@@ -121,7 +121,8 @@ struct HandleNews {
 struct Member { version @0 :UInt16; joinedAtMs @1 :Int64; }
 
 # See member_history.h.
-struct MemberHistory { version @0 :UInt16; row @1 :Stamp; changes @2 :List(MemberChange); }
+struct MemberHistory { version @0 :UInt16; row @1 :Stamp; changes @2 :List(MemberChange); awaited @3 :AwaitedRow; }
+struct AwaitedRow { stamp @0 :Stamp; isMember @1 :Bool; failover @2 :UInt32; sinceMs @3 :Int64; }
 struct MemberChange {
   atUs @0 :Int64;
   afterSeq @1 :UInt64;
@@ -246,6 +247,7 @@ struct GroupMessage {
   isEdit @8 :Bool;  # It announces an edit. With `recalled`, a later change has replaced it.
   postedUs @9 :Int64;  # These two are on the group's clock, or 0.
   editedUs @10 :Int64;
+  withheldFrom @11 :List(UInt64);
 }
 struct GroupEvent { kind @0 :UInt8; subject @1 :UInt64; text @2 :Data; }   # kind 0: none
 struct InboxItem {

@@ -274,6 +274,10 @@ std::string EncodeGroupMessage(const GroupMessage& message) {
     out.setIsEdit(message.is_edit);
     out.setPostedUs(message.posted_us);
     out.setEditedUs(message.edited_us);
+    if (!message.withheld_from.empty()) {
+      auto users = out.initWithheldFrom(static_cast<unsigned>(message.withheld_from.size()));
+      for (unsigned i = 0; i < users.size(); ++i) users.set(i, message.withheld_from[i].value());
+    }
     if (message.event == GroupEvent()) return;
     auto event = out.initEvent();
     event.setKind(static_cast<uint8_t>(message.event.kind));
@@ -300,6 +304,7 @@ std::optional<GroupMessage> DecodeGroupMessage(std::string_view bytes) {
                 in.getIsEdit(),
                 in.getPostedUs(),
                 in.getEditedUs()};
+        for (const uint64_t user : in.getWithheldFrom()) out->withheld_from.emplace_back(user);
         return {};
       });
 }

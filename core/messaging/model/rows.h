@@ -101,6 +101,9 @@ struct GroupMessage {
   // When it was sent and last edited, on the group's clock. Older versions leave them 0.
   int64_t posted_us = 0;
   int64_t edited_us = 0;
+  // The recipients who may not read the last edit, if the group had moved by then. A region can
+  // have this row before it has their leaves, which are in the former home's stream.
+  std::vector<Uin> withheld_from = {};
 };
 std::string EncodeGroupMessage(const GroupMessage& message);
 std::optional<GroupMessage> DecodeGroupMessage(std::string_view bytes);

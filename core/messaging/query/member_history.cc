@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/messaging/model/chat_rows.h"
+#include "core/messaging/model/group_places.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/row_codec.h"
 
@@ -12,6 +13,9 @@ namespace {
 std::optional<MemberHistory> DecodeHistory(std::string_view bytes) {
   return DecodeValue<wire::MemberHistory, MemberHistory>(bytes, [](auto in, MemberHistory* out) {
     out->row = ReadStamp(in.getRow());
+    const auto awaited = in.getAwaited();
+    out->awaited = {ReadStamp(awaited.getStamp()), awaited.getIsMember(), awaited.getFailover(),
+                    awaited.getSinceMs()};
     for (const auto one : in.getChanges()) {
       out->Add({one.getAtUs(), one.getIsMember(), one.getAfterSeq(), one.getIsVoluntary(),
                 one.getIsLate(), one.getIsPending(), one.getIsImplied()});
@@ -47,7 +51,7 @@ MemberHistory MemberHistory::Of(const std::optional<Row>& stored,
                                 const std::optional<Row>& member) {
   MemberHistory history =
       stored ? DecodeHistory(stored->value).value_or(MemberHistory()) : MemberHistory();
-  if (!member || member->stamp == history.row) return history;
+  if (!member || member->stamp <= history.row) return history;
   history.row = member->stamp;
   // A tombstone does not say when the user had joined.
   if (history.changes.empty() && member->deleted) history.Add({0, true});
@@ -62,6 +66,13 @@ std::string MemberHistory::Encode() const {
   return core::Encode<wire::MemberHistory>([&](wire::MemberHistory::Builder out) {
     out.setVersion(kRowVersion);
     FillStamp(row, out.initRow());
+    if (has_pending()) {
+      auto to = out.initAwaited();
+      FillStamp(awaited.stamp, to.initStamp());
+      to.setIsMember(awaited.is_member);
+      to.setFailover(awaited.failover);
+      to.setSinceMs(awaited.since_ms);
+    }
     auto list = out.initChanges(changes.size());
     for (unsigned i = 0; i < list.size(); ++i) {
       list[i].setAtUs(changes[i].at_us);
@@ -80,7 +91,14 @@ void MemberHistory::Add(const MemberChange& change) {
   if (changes.size() > kChangesMax) changes.erase(changes.begin());
 }
 
-void MemberHistory::Merge(const MemberHistory& tail, uint64_t after_seq, bool has_row) {
+void MemberHistory::Merge(const MemberHistory& tail, uint32_t failover, uint64_t after_seq,
+                          bool has_row) {
+  const auto live = std::ranges::find_if(changes, [&](const MemberChange& one) {
+    if (one.is_implied) return &one == &changes.back() && row.epoch.takeover >= failover;
+    return !one.is_late && TakeoverOfPlace(one.after_seq) >= failover;
+  });
+  const int64_t until_us = live == changes.end() ? INT64_MAX : live->at_us;
+  if (has_row && tail.awaited.stamp > awaited.stamp) awaited = tail.awaited;
   for (const MemberChange& change : tail.changes) {
     if (change.at_us == 0) continue;  // It is only a guess.
     const bool is_pending = !has_row || change.is_pending;
@@ -89,7 +107,7 @@ void MemberHistory::Merge(const MemberHistory& tail, uint64_t after_seq, bool ha
     });
     if (known != changes.end()) {
       known->is_pending &= is_pending;
-    } else {
+    } else if (change.at_us < until_us) {
       Add({change.at_us, change.is_member, after_seq, change.is_voluntary, true, is_pending});
     }
   }

@@ -48,9 +48,10 @@ struct MemberHistory {
   std::string Encode() const;
 
   void Add(const MemberChange& change);
-  // Adds the changes of a failed region that are not known yet. `has_row` says that they come
-  // with their member row, so that they are no longer pending.
-  void Merge(const MemberHistory& tail, uint64_t after_seq, bool has_row);
+  // Adds the changes of a failed region that are not known yet, except those that it made after a
+  // live region had changed this member. `has_row` says that they come with their member row, so
+  // that they are no longer pending.
+  void Merge(const MemberHistory& tail, uint32_t failover, uint64_t after_seq, bool has_row);
 
   bool IsMemberAt(int64_t at_us) const;
   bool is_member() const { return !changes.empty() && changes.back().is_member; }
@@ -73,6 +74,15 @@ struct MemberHistory {
 
   Stamp row;                               // The stamp of the member row that this accounts for.
   std::vector<MemberChange> changes = {};  // By time.
+
+  // The tail's last member row. It is stored only while changes are pending.
+  struct AwaitedRow {
+    Stamp stamp;
+    bool is_member = false;
+    uint32_t failover = 0;
+    int64_t since_ms = 0;
+  };
+  AwaitedRow awaited = {};
 };
 
 // The history is a row of the table `taken`. While the user is no member, the row is a tombstone

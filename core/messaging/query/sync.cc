@@ -224,7 +224,7 @@ class Pager {
           found = true;
           SyncMessage message;
           Status status = ReadItem(store_, shards_, value, &message);
-          if (status.ok()) status = Visibility(&store_, shards_).Redact(next_.user, &message);
+          if (status.ok()) Visibility(&store_, shards_).Redact(next_.user, &message);
           if (!status.ok()) {
             const bool is_awaited = status.code() == Code::kUnavailable;
             if (is_awaited && IsBeyondCut(store_, shards_, message.group, message.group_seq)) {

@@ -1,5 +1,8 @@
 #include "core/messaging/query/visibility.h"
 
+#include <algorithm>
+
+#include "core/config/config.h"
 #include "core/messaging/entries/takeovers.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/user_rows.h"
@@ -40,25 +43,29 @@ bool Visibility::MaySeeTitle(Uin user, const AccountInfo& group) const {
   return changed < history.row && history.MayRead({StartOfMs(group.changed_at_ms) - 1, UINT64_MAX});
 }
 
-Status Visibility::Redact(Uin reader, SyncMessage* message) const {
+void Visibility::Redact(Uin reader, SyncMessage* message) const {
   const Uin group = message->group;
   const bool is_edited_post = group != Uin() && message->revision != Stamp() && !message->is_edit;
-  if (!is_edited_post || message->sender == reader) return {};
-  if (!HasAllOf(group)) return Status::Unavailable("the group's members are not here yet");
+  if (!is_edited_post || message->sender == reader) return;
   const ShardId shard = ShardOf(group, shards_);
   // The row's stamp has the position of the edit.
   const Row row =
       ReadRow(store_, GroupMessageKey(shard, group, message->group_seq)).value_or(Row());
-  const int64_t edited_us = DecodeGroupMessage(row.value).value_or(GroupMessage()).edited_us;
-  const GroupMoment edit{edited_us != 0 ? edited_us : EndOfMs(message->edited_at_ms),
+  const GroupMessage post = DecodeGroupMessage(row.value).value_or(GroupMessage());
+  const GroupMoment edit{post.edited_us != 0 ? post.edited_us : EndOfMs(message->edited_at_ms),
                          row.stamp.version.value()};
-  if (ReadMemberHistory(store_, shard, group, reader).MayRead(edit)) return {};
+  const MemberHistory history = ReadMemberHistory(store_, shard, group, reader);
+  bool may_read = history.MayRead(edit);
+  if (!HasAllOf(group)) {  // The history may lack the reader's join, or its leave.
+    may_read = (may_read || !history.MayHold(MomentOf(post))) &&
+               std::ranges::count(post.withheld_from, reader) == 0;
+  }
+  if (may_read) return;
   message->recalled = true;
   message->body.clear();
   message->content_type.clear();
   message->revision = {};
   message->edited_at_ms = 0;
-  return {};
 }
 
 std::vector<Uin> Visibility::RecipientsOf(Uin group, uint64_t group_seq, size_t* examined) const {

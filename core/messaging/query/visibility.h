@@ -26,8 +26,8 @@ class Visibility {
   bool MaySeeTitle(Uin user, const AccountInfo& group) const;
 
   // Takes an item of the reader's inbox. If it is a post that was edited after the reader had left,
-  // makes it look recalled. Returns kUnavailable if this store cannot tell yet.
-  Status Redact(Uin reader, SyncMessage* message) const;
+  // makes it look recalled.
+  void Redact(Uin reader, SyncMessage* message) const;
 
   // Returns the current members, other than its sender, who have received the post. Adds the number
   // of members that it has examined to `examined`.

@@ -27,7 +27,7 @@ std::optional<SyncMessage> MessageInInbox(const StoreView& store, uint16_t shard
   const auto item = store.Get(InboxKey(ShardOf(user, shards), user, position));
   SyncMessage message;
   if (!item || !ReadItem(store, shards, *item, &message).ok()) return std::nullopt;
-  if (!Visibility(&store, shards).Redact(user, &message).ok()) return std::nullopt;
+  Visibility(&store, shards).Redact(user, &message);
   message.epoch = position.epoch;
   message.version = position.version.value();
   return message;

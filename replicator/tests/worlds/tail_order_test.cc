@@ -1,5 +1,7 @@
 // A reconciled tail must give the result of the order in which users issued their commands.
 #include "core/messaging/failover/conflicts.h"
+#include "core/messaging/query/member_history.h"
+#include "core/messaging/query/queries.h"
 #include "core/messaging/query/sync.h"
 #include "replicator/tests/chat.h"
 #include "replicator/tests/failovers.h"
@@ -72,6 +74,14 @@ class TailOrderTest : public testing::Test {
     return owners;
   }
 
+  core::AccountInfo AccountOf(Uin uin) {
+    return core::FindAccount(world.rows(1), world.shards(), uin).value();
+  }
+  std::set<Uin> Members() {
+    const std::vector<Uin> users = core::ListMembers(world.rows(1), world.shards(), team, {}, 9);
+    return {users.begin(), users.end()};
+  }
+
   World world{TwoRegions()};
   Failovers failovers{&world};
   const Uin alice = world.MustCreate(0, AccountKind::kUser, "alice");
@@ -131,9 +141,108 @@ TEST_F(TailOrderTest, ALaterCommandWinsEvenIfItChangedNothing) {
   }
   Reconcile();
   EXPECT_EQ(InConflict(), (std::multiset{team, team, alice, alice, alice}));
-  EXPECT_EQ(core::ListMembers(world.rows(1), world.shards(), team, {}, 9).size(), 2U);
+  EXPECT_EQ(Members(), (std::set{alice, bob}));
   EXPECT_TRUE(SyncOf(alice).account->devices.empty());
   EXPECT_EQ(SyncOf(dave).contacts.at(0).contact.relation(), core::Relation::kNone);
+}
+
+TEST_F(TailOrderTest, ACommandThatChangedNothingProtectsOnlyItsOwnField) {
+  Do(core::CloseGroup{team, alice, true});
+  Do(core::BlockContact{alice, bob});
+  Do(core::SetProfile{alice, {{"city", "Rome"}}});
+  FailOver();
+  Do(core::RenameGroup{team, alice, "Team"});
+  Do(core::RemarkContact{alice, bob, ""});
+  Do(core::SetProfile{alice, {{"job", ""}}});
+  Reconcile();
+  EXPECT_TRUE(InConflict().empty());
+  EXPECT_TRUE(AccountOf(team).closed);
+  EXPECT_EQ(AccountOf(alice).fields.size(), 1U);
+  EXPECT_TRUE(SyncOf(alice).contacts.at(0).contact.blocked);
+}
+
+TEST_F(TailOrderTest, CommandsThatChangedNothingAreInvisibleAndUseNoQuota) {
+  Do(core::PutRecord{alice, "t0", "pin", "1234"});
+  FailOver();
+  for (int i = 0; i < 200; ++i) Do(core::DeleteRecord{alice, "t" + std::to_string(i), "pin"});
+  Do(core::PutRecord{alice, "drafts", "one", "hello"});
+  Do(core::DeleteContact{alice, dave});
+  Reconcile();
+  EXPECT_TRUE(SyncOf(dave).contacts.empty());
+  EXPECT_EQ(InConflict(), std::multiset{alice});
+}
+
+TEST_F(TailOrderTest, JoiningAClosedGroupDoesNotUndoARemoval) {
+  Do(core::RemoveMember{team, alice, bob});
+  FailOver();
+  Do(core::CloseGroup{team, alice, true});
+  Do(core::JoinGroup{team, bob});
+  Reconcile();
+  EXPECT_EQ(Members(), std::set{alice});
+}
+
+// The clock stands in for a region that still serves after it has been failed over.
+TEST_F(TailOrderTest, AJoinThatLosesItsConflictGetsNoPosts) {
+  world.SetClock(0, seconds(40));
+  Do(core::LeaveGroup{team, bob});
+  Do(core::JoinGroup{team, bob});
+  FailOver();
+  Do(core::RemoveMember{team, alice, bob});
+  world.RunFor(seconds(45));
+  Say(1, team, "secret");
+  Reconcile();
+  EXPECT_EQ(InConflict(), std::multiset{team});
+  EXPECT_EQ(TextsOf(bob), Texts());
+}
+
+TEST_F(TailOrderTest, MembersAgreeWithRecipientsIfTheSecondPassNeverComes) {
+  Do(core::JoinGroup{team, dave});
+  Do(core::LeaveGroup{team, bob});
+  FailOver();
+  world.SetCut(0, 1, false);
+  world.GiveOutTail(0);
+  const auto is_pending = [&] {
+    return core::ReadMemberHistory(world.rows(1), core::ShardOf(team, world.shards()), team, bob)
+        .has_pending();
+  };
+  ASSERT_TRUE(world.RunUntil(is_pending, seconds(60)));
+  world.SetCut(0, 1, true);
+  world.RunFor(seconds(5));
+  ASSERT_TRUE(is_pending());
+  world.SetClock(1, std::chrono::minutes(11));
+  Say(1, team, "hello");
+  world.RunFor(seconds(1));
+  EXPECT_EQ(Members(), (std::set{alice, dave}));
+  world.SetCut(0, 1, false);
+  Rest();
+  EXPECT_EQ(TextsOf(dave), Texts{"hello"});
+  EXPECT_EQ(TextsOf(bob), Texts());
+  EXPECT_TRUE(InConflict().empty());
+}
+
+TEST_F(TailOrderTest, AMemberFromTheTailInheritsADeletedOwnersGroup) {
+  Do(core::JoinGroup{team, dave});
+  FailOver();
+  Do(core::LeaveGroup{team, bob});
+  Do(core::DeleteUser{alice});
+  Rest();
+  Reconcile();
+  EXPECT_EQ(AccountOf(team).owner, dave);
+}
+
+TEST_F(TailOrderTest, DevicesAreRenamedAndRemoved) {
+  world.SetCut(0, 1, false);
+  const core::DeviceNumber stolen = Do(core::RegisterDevice{alice, 7, "phone"}).device;
+  Do(core::RegisterDevice{alice, 8, "laptop"});
+  Rest();
+  world.SetCut(0, 1, true);
+  Do(core::RemoveDevice{alice, stolen});
+  Do(core::RegisterDevice{alice, 8, "work laptop"});
+  FailOver();
+  Do(core::RegisterDevice{alice, 7, "mine now"});
+  Reconcile();
+  ASSERT_EQ(SyncOf(alice).account->devices.size(), 1U);
+  EXPECT_EQ(SyncOf(alice).account->devices[0].device.name, "work laptop");
 }
 
 TEST_F(TailOrderTest, ARecallAppliesToTheResentMessage) {

@@ -73,7 +73,17 @@ void ChatModel::Apply(const Command& command, Outcome outcome, size_t region, bo
   }
   Expect(outcome == Outcome::kUnknown || Permission().contains(1),
          "a forbidden command was acknowledged", {at});
-  for (const auto& [cell, value] : EffectsOf(command)) writes_[cell][at] = value;
+  for (const auto& [cell, value] : EffectsOf(command)) {
+    steps_[at].may_only_confirm |=
+        AtHome(cell, at).contains(value) && Final(cell, at) != Values{value};
+    writes_[cell][at] = value;
+  }
+  if (command.verb == Verb::kJoin && steps_[at].may_only_confirm) {  // E11
+    steps_[at].is_optional |= AtHome({Field::kClosed, command.target}, at).contains(1);
+    for (const Id owner : AtHome({Field::kOwner, command.target}, at)) {
+      steps_[at].is_optional |= Known({Field::kBlocks, owner, command.object}, at, 0).contains(1);
+    }
+  }
   if (command.verb == Verb::kSend) sent_[command.object] = at;
 }
 
@@ -85,6 +95,8 @@ void ChatModel::Settle() {
 void ChatModel::Fail(size_t region) {
   for (Step& step : steps_) {
     step.may_be_in_tail |= step.settled_at == kNever && step.region == region;
+    step.is_optional |= step.may_be_in_tail && step.may_only_confirm &&
+                        step.command.verb >= Verb::kTransfer;  // E12
   }
   failovers_.insert(now());
   Disturb();
@@ -336,7 +348,7 @@ void ChatModel::CheckInbox(Id reader, const Messages& inbox, const std::string& 
   for (const auto& [key, text] : inbox) CheckSeen(reader, key, text, where);
   for (const auto& [key, at] : sent_) {
     const Command& sent = steps_[at].command;
-    if (reader == sent.actor || MayBeDeleted(sent.target)) continue;
+    if (reader == sent.actor || MayBeDeleted(sent.target)) continue;  // E13
     if (inbox.contains(key)) {
       Expect(WasDelivered(key).contains(1), where + " has an undelivered message", {reader, key});
       if (undelivered_.contains({key, false})) continue;  // E7

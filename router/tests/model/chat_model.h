@@ -108,6 +108,7 @@ class ChatModel {
     bool is_isolated = false;
     bool is_optional = false;  // Its outcome is unknown, or it is in a listed conflict.
     bool may_be_in_tail = false;
+    bool may_only_confirm = false;  // Without the writes of a tail, it may have changed nothing.
     Time settled_at = kNever;
     Time reconciled_at = kNever;
   };

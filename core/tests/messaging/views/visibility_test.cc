@@ -1,4 +1,6 @@
 // The cases of "Who sees what" that the reference model's worlds do not reach.
+#include "core/messaging/query/visibility.h"
+#include "core/messaging/entries/intents.h"
 #include "core/messaging/query/member_history.h"
 #include "core/tests/messaging/views/chat_world.h"
 
@@ -64,6 +66,52 @@ TEST_F(VisibilityTest, ARecalledMessageStaysListedAfterItsRecipientMoved) {
   Do(bob, MoveHome{bob, world.IncarnationOf(2)});
   Do(alice, RecallMessage{alice, ClientMessageId(1)});
   EXPECT_EQ(History(alice, bob), Texts{""});
+}
+
+TEST_F(VisibilityTest, AContactRequestToADeletedUserIsReported) {
+  DoSkewed(bob, DeleteUser{bob}, {});
+  Do(alice, AskContact{alice, bob, "hello"});
+  EXPECT_EQ(UndeliveredOf(alice).at(0).reason, Undelivered::Reason::kNoAccount);
+}
+
+TEST_F(VisibilityTest, AnEditIsJudgedWithoutTheStreamOfTheGroupsFormerHome) {
+  const Uin dave = world.NewAccount(2, AccountKind::kUser, "dave");
+  for (const Uin user : {bob, dave}) Do(team, JoinGroup{team, user});
+  Do(team, MoveHome{team, world.IncarnationOf(0)});
+  Do(bob, Post(bob, 1, team, "old"));
+  DoSkewed(team, LeaveGroup{team, dave}, {});
+  DoSkewed(team, MoveHome{team, world.IncarnationOf(1)}, {});
+  SettleWithoutThird();
+  DoSkewed(bob, EditMessage{bob, ClientMessageId(1), "new"}, {});
+  SettleWithoutThird();
+  Replay(1, 2);
+  ASSERT_FALSE(Visibility(&world.store(2), kShards).HasAllOf(team));
+  EXPECT_EQ(world.Bodies(2, carol).back(), "new");
+  EXPECT_TRUE(world.Inbox(2, dave).back().recalled);
+}
+
+TEST_F(VisibilityTest, ARebuiltTailRepeatsNoOldMessageOfADeletedSender) {
+  const ShardId shard = ShardOf(alice, kShards);
+  Intent rebuilt;
+  rebuilt.kind = IntentKind::kTail;
+  for (const uint64_t id : {1, 2}) {
+    world.Pass(Options().RetryWindow());
+    rebuilt.tail.messages.push_back(
+        {MessageId(id), alice, ClientMessageId(id), world.now_ms(), std::to_string(id)});
+    Remembered sent;
+    sent.to = bob;
+    rebuilt.tail.rows.push_back({RememberedKey(shard, alice, Uin(), ClientMessageId(id)),
+                                 {},
+                                 false,
+                                 EncodeRemembered(sent)});
+  }
+  Do(alice, DeleteUser{alice});
+  rebuilt.tail.written_at = WallMs(world.now_ms());
+  world.Open(0, shard).Consume(
+      {Incarnation(9), shard}, Seq(1), 0,
+      EncodePendingIntent({world.IncarnationOf(0), shard, {}, {alice}}, rebuilt, 0));
+  world.Settle();
+  EXPECT_EQ(TextsOf(bob), Texts{"2"});
 }
 
 // Release 7e245da keeps only the member row, which has the last join or leave.

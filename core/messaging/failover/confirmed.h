@@ -1,0 +1,66 @@
+// Confirmed lists the fields that an account has set to their current values since a failover. Such
+// a command changes no row, but it is later than the failed region's tail, which must not undo it.
+//
+// There is one list for each account and table, in the table `taken`. A list that overflows stands
+// for all fields of its table.
+#pragma once
+
+#include <xxhash.h>
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/rows.h"
+
+namespace homeport::core {
+
+class Confirmed {
+ public:
+  static constexpr size_t kFieldsMax = 128;
+
+  // Returns the key of the list that covers `row`. No account has the uin 0, so it cannot be the
+  // key of a row's note.
+  static std::string KeyFor(ShardId shard, std::string_view row) {
+    return TakenKey(shard, OwnerOfKey(row), OwnerPrefix(shard, TableOf(row), Uin()));
+  }
+
+  explicit Confirmed(std::string_view bytes) {
+    constexpr size_t kNumber = sizeof(uint64_t);
+    for (; bytes.size() >= 2 * kNumber; bytes.remove_prefix(2 * kNumber)) {
+      failovers_[DecodeNumber(bytes.substr(0, kNumber))] =
+          DecodeNumber(bytes.substr(kNumber, kNumber));
+    }
+  }
+  std::string Encode() const {
+    std::string bytes;
+    for (const auto& [hash, failover] : failovers_) {
+      bytes += EncodeNumber(hash) + EncodeNumber(failover);
+    }
+    return bytes;
+  }
+
+  // Returns whether the field was confirmed after that failover.
+  bool Has(std::string_view row, std::string_view field, uint32_t failover) const {
+    const auto has = [&](uint64_t hash) {
+      return failovers_.contains(hash) && failovers_.at(hash) >= failover;
+    };
+    return has(kAllFields) || has(HashOf(row, field));
+  }
+  void Add(std::string_view row, std::string_view field, uint32_t failover) {
+    failovers_[HashOf(row, field)] = failover;
+    if (failovers_.size() > kFieldsMax) failovers_ = {{kAllFields, failover}};
+  }
+
+ private:
+  static constexpr uint64_t kAllFields = 0;
+
+  static uint64_t HashOf(std::string_view row, std::string_view field) {
+    return XXH3_64bits_withSeed(row.data(), row.size(), XXH3_64bits(field.data(), field.size()));
+  }
+
+  std::map<uint64_t, uint64_t> failovers_;  // By the hash of the row and the field.
+};
+
+}  // namespace homeport::core
