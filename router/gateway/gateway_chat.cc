@@ -57,7 +57,8 @@ void Gateway::Impl::Answer(const Origin& origin, const ConversationsRequest& req
 }
 
 void Gateway::Impl::Answer(const Origin& origin, const HistoryRequest& request) {
-  AfterOwnWrites(origin, request.user, request.with,
+  // A post that is stuck behind a cut belongs on the first page, and does not hold up older ones.
+  AfterOwnWrites(origin, request.user, request.cursor.empty() ? request.with : Uin(),
                  [=, this] { AnswerOrHold(origin, request, kIndexWaitMs); });
 }
 

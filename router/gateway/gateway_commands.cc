@@ -6,6 +6,8 @@
 
 #include "core/check.h"
 #include "core/messaging/model/handles.h"
+#include "core/messaging/model/keys.h"
+#include "core/messaging/model/rows.h"
 #include "core/messaging/values/revocation.h"
 
 namespace homeport::router {
@@ -82,6 +84,15 @@ void Gateway::Impl::Submit(const Origin& origin, core::Command command, Instant 
   const ShardId shard = core::ShardOfCommand(command, options.config.shards);
   if (Status late = admission.CheckReady(shard); !late.ok()) return Reply(origin, late);
   const auto* message = std::get_if<core::SendMessage>(&command);
+  core::SendMessage edited;
+  if (const auto* edit = std::get_if<core::EditMessage>(&command)) {  // It waits as a post does.
+    const auto row =
+        core::ReadLive(*store, core::RememberedKey(shard, edit->user, {}, edit->client_message));
+    if (const auto sent = row ? core::DecodeRemembered(*row) : std::nullopt) {
+      edited = {edit->user, {}, sent->to, true, ""};
+      message = &edited;
+    }
+  }
   const Uin sender = AuthorOf(command);
   const auto about = AwaitedWord(sender, stranger);
   if (!about.ok()) return Reply(origin, about.status());

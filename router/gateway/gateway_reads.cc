@@ -135,9 +135,9 @@ void Gateway::Impl::Answer(const Origin& origin, const HandlesOfRequest& request
     // No intent tells the home of a group's owner about the group's handles, so only the group's
     // home is sure to have the owner's changes.
     const auto group = core::FindAccount(*store, options.config.shards, request.owner);
-    if (group && !group->is_deleted && group->owner == lease->user) {
-      Status served = admission.CheckKnowsMembers(request.owner);
-      if (served.ok()) served = directory.ServedHere(request.owner);
+    if (group && !group->is_deleted && group->owner == lease->user &&
+        admission.CheckKnowsMembers(request.owner).ok()) {
+      const Status served = directory.ServedHere(request.owner);
       if (!served.ok()) return Reply(origin, served);
     }
   }

@@ -83,7 +83,11 @@ def reads_during_cut(cluster):
     (ann, hers), (ben, his) = sign_up(cluster, "ann"), sign_up(cluster, "ben", "hk")
     busy, quiet = (found_group(cluster, ben, ann, home="hk") for _ in range(2))
     new = found_group(cluster, ben, home="hk")
+    for text in ("one", "two"):
+        hers.send(ann, text, group=busy)
     reads = {"find": {"kind": "group", "name": new.name}, "messages": {"user": ann, "with_": busy}}
+    owned = found_group(cluster, ann, home="hk")
+    older = hers("messages", user=ann, with_=busy, limit=1)["next"]
     cluster.cut()
     try:
         his("add_member", group=new, by=ben, user=ann)
@@ -94,9 +98,11 @@ def reads_during_cut(cluster):
         same(texts(hers.history(ann, ben)), ["direct"])
         same(hers.overview(ann)[0], (ben.name, 0, "direct"))
         same([hers.attempt(*read)[0] for read in reads.items()], [503, 503])
+        same(texts(hers("messages", user=ann, with_=busy, cursor=older)["messages"]), ["one"])
+        same(hers("handles", owner=owned)["names"], [])
     finally:
         cluster.heal()
-    same(texts(hers.history(ann, busy)), ["stuck"])
+    same(sorted(texts(hers.history(ann, busy))), ["one", "stuck", "two"])
     cluster.settle()
     same(hers("find", **reads["find"])["account"]["uin"], new.uin)
 

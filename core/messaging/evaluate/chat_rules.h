@@ -30,7 +30,11 @@ void DropEditNotice(Evaluator::Impl& shard, Uin owner, const Remembered& copy, U
 CommandResult Evaluate(Evaluator::Impl& shard, const DeleteUser& command);
 CommandResult Evaluate(Evaluator::Impl& shard, const DeleteGroup& command);
 // REQUIRES: the account is served here and is not deleted.
-void BeginDeletion(Evaluator::Impl& shard, Uin uin);
+// `is_abandoned` says that nobody asked for it: the account is a group whose last member was deleted.
+void BeginDeletion(Evaluator::Impl& shard, Uin uin, bool is_abandoned = false);
+// Returns whether the group's deletion in a tail is void, because the tail found it abandoned and
+// it has gained members since.
+bool OutlivesTail(Evaluator::Impl& shard, const AccountInfo& deleted, const TailNews& tail);
 // Consumes any intent for a deleted account that is served here.
 void TakeForDeleted(Evaluator::Impl& shard, Uin uin, const Intent& intent);
 // Call this on learning of a deletion. A failover may have kept its effects here and lost the
@@ -62,7 +66,7 @@ void ConfirmField(Evaluator::Impl& shard, const std::string& key, std::string_vi
 // The fields, besides those of a profile. The hashes of these names are stored.
 inline constexpr std::string_view kTitleField = "title", kClosedField = "closed",
                                   kOwnerField = "owner", kBlockedField = "blocked",
-                                  kRemarkField = "remark", kRelationField = "relation",
-                                  kValueField = "value";
+                                  kRemarkField = "remark", kWantedField = "wanted",
+                                  kUnwantedField = "unwanted", kValueField = "value";
 
 }  // namespace homeport::core

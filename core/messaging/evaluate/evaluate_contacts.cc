@@ -88,12 +88,12 @@ CommandResult Evaluator::Impl::operator()(const AskContact& command) {
   if (CheckContact(command.user, command.peer).ok() && Blocks(command.peer, command.user)) {
     return Refused(Status::Refused("the receiver blocks the sender"));
   }
-  return ConfirmIfUnchanged(*this, command.user, command.peer, kRelationField,
+  return ConfirmIfUnchanged(*this, command.user, command.peer, kWantedField,
                             ChangeContact(command.user, command.peer, command.text, Want));
 }
 
 CommandResult Evaluator::Impl::operator()(const DeleteContact& command) {
-  return ConfirmIfUnchanged(*this, command.user, command.peer, kRelationField,
+  return ConfirmIfUnchanged(*this, command.user, command.peer, kUnwantedField,
                             ChangeContact(command.user, command.peer, "", Unwant));
 }
 

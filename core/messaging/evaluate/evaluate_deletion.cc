@@ -130,13 +130,23 @@ CommandResult Evaluate(Evaluator::Impl& shard, const DeleteGroup& command) {
                              : shard.CheckOwner(command.group, command.by));
 }
 
-void BeginDeletion(Evaluator::Impl& shard, Uin uin) {
+bool OutlivesTail(Evaluator::Impl& shard, const AccountInfo& deleted, const TailNews& tail) {
+  if (deleted.fields.empty()) return false;
+  return std::ranges::any_of(shard.view.MembersOf(deleted.uin).Users(), [&](Uin user) {
+    return !shard.view.ResidenceOf(user).is_deleted &&
+           std::ranges::count(tail.rows, MemberKey(shard.shard(), deleted.uin, user),
+                              &TailRow::key) == 0;
+  });
+}
+
+void BeginDeletion(Evaluator::Impl& shard, Uin uin, bool is_abandoned) {
   const AccountInfo account = shard.FindGroup(uin);  // It finds a user's account, too.
   for (const OwnedHandle& handle : shard.HandlesOf(uin).handles) shard.GiveUp(uin, handle, {});
 
   AccountInfo rest{uin, account.kind, "", account.home, account.epoch};
   rest.deps = account.deps;
   rest.is_deleted = true;
+  if (is_abandoned) rest.fields = {{"abandoned", "1"}};
   shard.PutChanged(std::move(rest));
 
   // With this trim point, every message counts as expired.
@@ -213,11 +223,12 @@ void RemoveDeletedMember(Evaluator::Impl& shard, Uin group, Uin user) {
     const std::vector<Uin> others = shard.view.MembersOf(group).Users();
     // After a failover, the failed region's tail may still bring members.
     if (others.empty() && shard.view.ResidenceOf(group).at.epoch.takeover > 0) return;
-    if (others.empty()) return BeginDeletion(shard, group);
+    if (others.empty()) return BeginDeletion(shard, group, /*is_abandoned=*/true);
     AccountInfo account = shard.FindGroup(group);
     account.owner = std::ranges::min(others, {}, [&](Uin member) {
       const auto row = shard.view.FindLive(MemberKey(shard.shard(), group, member));
-      return std::pair(DecodeMember(row.value_or("")), member);
+      const bool has_left_in_tail = !Roster(shard, group).HistoryOf(member).is_member();
+      return std::tuple(has_left_in_tail, DecodeMember(row.value_or("")), member);
     });
     shard.PutChanged(account);
     shard.PostEvent(group, user, {GroupEventKind::kTransferred, account.owner, {}});

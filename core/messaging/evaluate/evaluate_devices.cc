@@ -86,6 +86,11 @@ CommandResult Evaluator::Impl::operator()(const RemoveDevice& command) {
                               command.device <= counters.last_device &&
                               IsOpenToTail(*this, DeviceKey(shard(), command.user, command.device));
   if (!result.changed && !may_be_in_tail) return result;
+  // A tail may have the same install under another number.
+  if (const auto row = view.FindLive(DeviceKey(shard(), command.user, command.device))) {
+    ConfirmField(*this, DeviceKey(shard(), command.user, {}),
+                 std::to_string(DecodeDevice(*row).value_or(Device()).install));
+  }
   Delete(DeviceKey(shard(), command.user, command.device),
          {view.ResidenceOf(command.user).at.epoch, NextAccountVersion(command.user)});
   return result;

@@ -138,6 +138,14 @@ bool ApplyEdit(Evaluator::Impl& shard, const std::string& key, const Message& me
                bool to_sender, int64_t edited_us) {
   if (message.revision == Stamp()) return false;
   std::optional<Remembered> copy = shard.FindRemembered(key);
+  // Only RefuseDelivery marks the first version of a row as recalled.
+  if (copy && copy->recalled && shard.view.Find(key)->stamp.version == kFirst) {
+    Intent refused;
+    refused.message = message;
+    const bool is_group = shard.view.ResidenceOf(OwnerOfKey(key)).kind == AccountKind::kGroup;
+    ReportUndelivered(shard, OwnerOfKey(key), refused,
+                      is_group ? Undelivered::Reason::kNotMember : Undelivered::Reason::kBlocked);
+  }
   if (!copy || copy->recalled || message.revision <= copy->revision) return false;
   const Uin owner = OwnerOfKey(key);
   const Stamp position = copy->PositionIn(shard.view.Find(key)->stamp);

@@ -68,7 +68,7 @@ CommandResult Evaluator::Impl::operator()(const JoinGroup& command) {
     return is_member ? result : Refused(Status::Refused("the group's owner blocks this user"));
   }
   if (is_member) {
-    Roster(*this, command.group).Confirm(command.user);
+    Roster(*this, command.group).Confirm(command.user, MemberCause::kRepeatedJoin);
     return result;
   }
   result.status = AddTo(command.group, command.user, &result.changed);

@@ -169,7 +169,7 @@ void RefuseDelivery(Evaluator::Impl& shard, Uin to, const Message& message,
                     Undelivered::Reason reason) {
   const std::string key = shard.RememberedKeyOf(to, message.sender, message.client_message);
   const std::optional<Remembered> copy = shard.FindRemembered(key);
-  if (copy && (copy->recalled || copy->revision >= message.revision)) return;  // It is a duplicate.
+  if (copy && copy->revision >= message.revision) return;  // It is a duplicate.
   if (message.revision == Stamp()) {
     shard.PutNext(
         key, to,

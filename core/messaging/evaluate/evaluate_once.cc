@@ -28,7 +28,15 @@ CommandResult Evaluator::Impl::RunOnce(Uin owner, ClientMessageId once, uint32_t
   }
   CommandResult result = run();
   if (!result.status.ok()) return result;
-  if (known.size() >= kExecutedMax) known.erase(known.begin());
+  if (known.size() >= kExecutedMax) {
+    // Any outsider can send a group commands that change nothing, so these get half of the room.
+    const auto unchanged =
+        static_cast<size_t>(std::ranges::count(known, false, &ExecutedCommand::changed));
+    const bool is_flooded =
+        unchanged >= kExecutedMax / 2 && view.ResidenceOf(owner).kind == AccountKind::kGroup;
+    known.erase(is_flooded ? std::ranges::find(known, false, &ExecutedCommand::changed)
+                           : known.begin());
+  }
   known.push_back({once, result.device, result.changed, fingerprint});
   const Version version = row.has_value() ? row->stamp.version + 1 : kFirst;
   Put(key, {view.ResidenceOf(owner).at.epoch, version}, EncodeExecuted(known));

@@ -14,6 +14,7 @@
 #include "core/messaging/failover/tail_members.h"
 #include "core/messaging/model/executed.h"
 #include "core/messaging/model/group_places.h"
+#include "core/messaging/query/queries.h"
 #include "core/planted.h"
 
 namespace homeport::core {
@@ -60,6 +61,17 @@ uint64_t NextPlace(DraftedView& view, ShardId shard, Uin group, uint64_t after) 
 bool IsSameMessage(const Remembered& a, const Remembered& b) {
   return a.message == b.message ||
          (a.to == b.to && (a.fingerprint == 0 || IsRetryOf(b.fingerprint, a.fingerprint)));
+}
+
+bool HasNewMembers(const Evaluator::Impl& shard, Uin group, uint32_t failover) {
+  const StoreView& store = shard.view.store();
+  const uint16_t shards = shard.options.shards;
+  return std::ranges::any_of(
+      ListMembers(store, shards, group, {}, kGroupMembersMax), [&](Uin user) {
+        const MemberHistory history = ReadMemberHistory(store, ShardOf(group, shards), group, user);
+        return history.row.epoch.takeover >= failover && !history.changes.empty() &&
+               !history.changes.back().is_late;
+      });
 }
 
 Confirmed ConfirmedFor(const Evaluator::Impl& shard, const std::string& key) {
@@ -140,6 +152,11 @@ void Evaluator::Impl::CopyRow(TailRow row, const Takeover& death, WallMs written
     return Put(row.key, row.stamp, row.value);
   }
   if (TableOf(row.key) == Table::kRetiredName) {
+    // Such a group may outlive its deletion. If it does not, the deletion releases its name again.
+    if (HasNewMembers(*this, Uin(DecodeNumber(row.key.substr(row.key.size() - sizeof(uint64_t)))),
+                      death.number)) {
+      return;
+    }
     // The account has had its name until now, and so its tokens up to now are refused.
     const auto released_ms = static_cast<uint64_t>(now_ms());
     if (!here) Put(row.key, {{}, Version(released_ms)}, EncodeNumber(released_ms));
@@ -188,7 +205,10 @@ void Evaluator::Impl::LearnTail(Uin owner, const TailNews& news) {
     // A deletion wins over everything that has happened since the failover.
     const auto account =
         TableOf(row.key) == Table::kAccount ? DecodeAccount(row.value) : std::nullopt;
-    if (account && account->is_deleted) return BeginDeletion(*this, owner);
+    if (account && account->is_deleted) {
+      if (account->uin == owner && OutlivesTail(*this, *account, news)) return;
+      return BeginDeletion(*this, owner);
+    }
     if (TableOf(row.key) == Table::kMember) {
       Roster(*this, owner).Reconcile(row, HistoryInTail(news.rows, at), news);
     } else {
@@ -359,7 +379,9 @@ void ConfirmField(Evaluator::Impl& shard, const std::string& key, std::string_vi
   const Uin owner = OwnerOfKey(key);
   const uint32_t failover = shard.view.ResidenceOf(owner).at.epoch.takeover;
   // A relation has a stamp of its own.
-  if (failover == 0 || (field != kRelationField && !IsOpenToTail(shard, key))) return;
+  if (failover == 0 ||
+      (field != kWantedField && field != kUnwantedField && !IsOpenToTail(shard, key)))
+    return;
   Confirmed confirmed = ConfirmedFor(shard, key);
   if (confirmed.Has(key, field, failover)) return;
   confirmed.Add(key, field, failover);
@@ -432,6 +454,10 @@ Status Evaluator::Impl::TakeMember(Uin group, Uin user, bool joins, MemberCause 
     return {};
   }
   RETURN_IF_ERROR(CheckMayLeave(group, user));
+  if (cause == MemberCause::kTail && view.ResidenceOf(group).owner == user &&
+      !IsOpenToTail(*this, AccountKey(shard(), group))) {
+    return Status::Refused("this member may have become the owner since the failover");
+  }
   PostEvent(group, user, {GroupEventKind::kLeft, {}, {}});
   RemoveFrom(group, user, cause);
   return {};
@@ -609,11 +635,18 @@ void Evaluator::Impl::TakeDevice(Uin user, const TailRow& row, const TailNews& n
   const bool is_renamed =
       current && current->install == device->install && current->name != device->name;
   if (is_renamed && (!before || before->last.stamp < row.stamp)) put();
-  if (is_there || counters.devices.size() >= kDevicesMax) return;
+  if (is_there) return;
+  const std::string installs = DeviceKey(shard(), user, {});
+  bool is_obsolete =
+      ConfirmedFor(*this, installs).Has(installs, std::to_string(device->install), news.takeover);
   for (const DevicePosition& one : counters.devices) {
     const auto known = view.FindLive(DeviceKey(shard(), user, one.number));
     const auto same = known.has_value() ? DecodeDevice(*known) : std::nullopt;
-    if (same.has_value() && same->install == device->install) return;
+    is_obsolete |= same.has_value() && same->install == device->install;
+  }
+  // The tombstone ends the tokens that are bound to this number.
+  if (is_obsolete || counters.devices.size() >= kDevicesMax) {
+    return Delete(row.key, {view.ResidenceOf(user).at.epoch, NextAccountVersion(user)});
   }
   Counters& changed = Count(user);
   const auto place = std::find_if(changed.devices.begin(), changed.devices.end(),
@@ -629,18 +662,22 @@ void Evaluator::Impl::LearnHalves(Uin user, Uin peer, const Contact& theirs) {
   const bool is_new = theirs.mine.at > contact.mine.at;
   const std::string key = ContactKey(shard(), user, peer);
   const MastershipEpoch epoch = view.ResidenceOf(user).at.epoch;
-  if (is_new &&
-      ConfirmedFor(*this, key).Has(key, kRelationField, theirs.mine.at.epoch.takeover + 1)) {
+  const auto is_confirmed = [&](std::string_view field) {
+    return ConfirmedFor(*this, key).Has(key, field, theirs.mine.at.epoch.takeover + 1);
+  };
+  if (is_new) contact.mine = theirs.mine;
+  if (is_new && (is_confirmed(kUnwantedField) ? theirs.mine.wants
+                                              : !theirs.mine.wants && is_confirmed(kWantedField))) {
     // The tail's half also reaches the peer, so the user's later choice must outrank it there.
-    contact.mine.wants =
-        contact.relation() == Relation::kAsked || contact.relation() == Relation::kFriends;
+    contact.mine.wants = !theirs.mine.wants;
+    if (!contact.mine.wants) {
+      contact.mine.takes_back = std::max(contact.mine.takes_back, theirs.peers.at);
+    }
     contact.mine.at = {epoch, theirs.mine.at.version + 1};
     Intent intent;
     intent.kind = IntentKind::kContact;
     intent.contact = {user, contact.mine, FindContact(peer, user).value_or(Contact()).text};
     SendTo(peer, std::move(intent));
-  } else if (is_new) {
-    contact.mine = theirs.mine;
   }
   const bool hears = Learn(&contact, theirs.peers);
   if (hears) contact.text = theirs.text;

@@ -1,6 +1,7 @@
 #include "core/messaging/evaluate/roster.h"
 
 #include "core/messaging/evaluate/evaluator_impl.h"
+#include "core/messaging/model/group_places.h"
 #include "core/messaging/query/visibility.h"
 
 namespace homeport::core {
@@ -16,6 +17,18 @@ constexpr int64_t kClockFaultUs = 60'000'000;
 constexpr int64_t kClocksApartMs = 60'000;
 constexpr int64_t kOverdueAfterMs = 600'000;
 constexpr size_t kOverduePerPostMax = 16;
+
+// Returns whether repeated joins are all that has happened to the member since the failover.
+bool HasOnlyRepeatedJoin(const MemberHistory& history, uint32_t failover) {
+  bool has_any = false;
+  for (const MemberChange& change : history.changes) {
+    if (change.is_implied && has_any) return false;
+    if (change.is_late || TakeoverOfPlace(change.after_seq) < failover) continue;
+    if (!change.is_member || !change.is_voluntary) return false;
+    has_any = true;
+  }
+  return has_any;
+}
 
 }  // namespace
 
@@ -44,7 +57,8 @@ void Roster::AddChange(MemberHistory* history, bool is_member, MemberCause cause
   int64_t last_us = shard_.view.CountersOf(group_).members_changed_us;
   if (!history->changes.empty()) last_us = std::max(last_us, history->changes.back().at_us);
   history->Add({std::max(StartOfMs(shard_.now_ms()), last_us + 1), is_member,
-                shard_.view.GroupSeqOf(group_), cause == MemberCause::kOwnLeave});
+                shard_.view.GroupSeqOf(group_),
+                cause == MemberCause::kOwnLeave || cause == MemberCause::kRepeatedJoin});
 }
 
 void Roster::Store(Uin user, const MemberHistory& history) {
@@ -87,17 +101,19 @@ void Roster::Write(Uin user, MemberCause cause) {
   }
 }
 
-void Roster::Confirm(Uin user) {
-  if (IsOpenToTail(shard_, MemberKey(shard_.shard(), group_, user)) &&
-      shard_.CheckMember(user).ok()) {
-    Write(user, MemberCause::kCommand);
+void Roster::Confirm(Uin user, MemberCause cause) {
+  const uint32_t failover = shard_.view.ResidenceOf(group_).at.epoch.takeover;
+  if (failover == 0 || !shard_.CheckMember(user).ok()) return;
+  if (IsOpenToTail(shard_, MemberKey(shard_.shard(), group_, user)) ||
+      (cause == MemberCause::kCommand && HasOnlyRepeatedJoin(HistoryOf(user), failover))) {
+    Write(user, cause);
   }
 }
 
 void Roster::AnnounceJoin(Uin user) {
   shard_.PostEvent(group_, user, {GroupEventKind::kJoined, {}, {}});
   const Uin owner = shard_.view.ResidenceOf(group_).owner;
-  if (owner != Uin() && shard_.view.ResidenceOf(owner).is_deleted) {
+  if (owner != Uin() && shard_.view.ResidenceOf(owner).is_deleted && HistoryOf(user).is_member()) {
     RemoveDeletedMember(shard_, group_, owner);
   }
 }
@@ -117,6 +133,13 @@ void Roster::Reconcile(const TailRow& row, const MemberHistory& tail, const Tail
   MemberHistory history = before;
   history.Merge(tail, news.takeover, shard_.view.GroupSeqOf(group_), /*has_row=*/true);
   Store(user, history);
+  const bool is_removal = row.deleted && !tail.changes.empty() && !tail.changes.back().is_voluntary;
+  if (is_removal && HasOnlyRepeatedJoin(before, news.takeover)) {
+    // This makes the row count as unchanged.
+    const auto seen = shard_.FindTaken(group_, row.key).value_or(Taken()).Of(news.takeover);
+    shard_.NoteTaken(group_, row.key,
+                     {news.takeover, seen ? seen->stamp : Stamp(), shard_.LastChangeOf(row.key)});
+  }
   shard_.LearnRow(group_, row, news);
 
   history = HistoryOf(user);

@@ -14,7 +14,7 @@
 
 namespace homeport::core {
 
-enum class MemberCause : uint8_t { kCommand, kOwnLeave, kTail };
+enum class MemberCause : uint8_t { kCommand, kOwnLeave, kRepeatedJoin, kTail };
 
 // Returns Message::members_known_us for a post or an edit that this shard accepts now.
 int64_t MembersKnownUs(Evaluator::Impl& shard, Uin group);
@@ -28,8 +28,8 @@ class Roster {
   // Writes the member row, after the user has been added to the members or removed from them.
   void Write(Uin user, MemberCause cause);
   // Call this for a command that changes nothing. After a failover it writes the row again, so that
-  // the tail cannot silently undo the command.
-  void Confirm(Uin user);
+  // the tail cannot silently undo the command. A repeated join yields to the owner's removal.
+  void Confirm(Uin user, MemberCause cause = MemberCause::kCommand);
   // Posts the event of a user's own join, and replaces an owner who has been deleted.
   void AnnounceJoin(Uin user);
 

@@ -1,12 +1,13 @@
 // Confirmed lists the fields that an account has set to their current values since a failover. Such
 // a command changes no row, but it is later than the failed region's tail, which must not undo it.
 //
-// There is one list for each account and table, in the table `taken`. A list that overflows stands
-// for all fields of its table.
+// There is one list for each account and table, in the table `taken`. A full list drops a field
+// of the oldest failover.
 #pragma once
 
 #include <xxhash.h>
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <string_view>
@@ -43,19 +44,18 @@ class Confirmed {
 
   // Returns whether the field was confirmed after that failover.
   bool Has(std::string_view row, std::string_view field, uint32_t failover) const {
-    const auto has = [&](uint64_t hash) {
-      return failovers_.contains(hash) && failovers_.at(hash) >= failover;
-    };
-    return has(kAllFields) || has(HashOf(row, field));
+    const auto found = failovers_.find(HashOf(row, field));
+    return found != failovers_.end() && found->second >= failover;
   }
   void Add(std::string_view row, std::string_view field, uint32_t failover) {
+    if (failovers_.size() >= kFieldsMax) {
+      failovers_.erase(
+          std::ranges::min_element(failovers_, {}, [](const auto& one) { return one.second; }));
+    }
     failovers_[HashOf(row, field)] = failover;
-    if (failovers_.size() > kFieldsMax) failovers_ = {{kAllFields, failover}};
   }
 
  private:
-  static constexpr uint64_t kAllFields = 0;
-
   static uint64_t HashOf(std::string_view row, std::string_view field) {
     return XXH3_64bits_withSeed(row.data(), row.size(), XXH3_64bits(field.data(), field.size()));
   }

@@ -31,11 +31,11 @@ GroupMoment MomentOf(const GroupMessage& post);
 struct MemberChange {
   int64_t at_us = 0;
   bool is_member = false;
-  uint64_t after_seq = 0;  // The group's last position when its home learned of the change.
-  bool is_voluntary = false;
-  bool is_late = false;     // It comes from a failed region's tail.
-  bool is_pending = false;  // The tail's member row has not been reconciled yet.
-  bool is_implied = false;  // It is taken from a member row that an older version wrote.
+  uint64_t after_seq = 0;     // The group's last position when its home learned of the change.
+  bool is_voluntary = false;  // It is the user's own leave, or a member's repeated join.
+  bool is_late = false;       // It comes from a failed region's tail.
+  bool is_pending = false;    // The tail's member row has not been reconciled yet.
+  bool is_implied = false;    // It is taken from a member row that an older version wrote.
 };
 
 struct MemberHistory {

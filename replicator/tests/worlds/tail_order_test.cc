@@ -44,6 +44,12 @@ class TailOrderTest : public testing::Test {
     return uin;
   }
   void Rest() { ASSERT_TRUE(world.RunToRest(seconds(60))); }
+  // Keeps the commands up to now out of the tail.
+  void ShareSoFar() {
+    world.SetCut(0, 1, false);
+    Rest();
+    world.SetCut(0, 1, true);
+  }
   void FailOver() {
     world.Kill(0);
     ASSERT_TRUE(failovers.Begin({0}, 1));
@@ -162,7 +168,8 @@ TEST_F(TailOrderTest, ACommandThatChangedNothingProtectsOnlyItsOwnField) {
 }
 
 TEST_F(TailOrderTest, CommandsThatChangedNothingAreInvisibleAndUseNoQuota) {
-  Do(core::PutRecord{alice, "t0", "pin", "1234"});
+  Do(core::PutRecord{alice, "t199", "pin", "1234"});
+  Do(core::PutRecord{alice, "notes", "pin", "1234"});
   FailOver();
   for (int i = 0; i < 200; ++i) Do(core::DeleteRecord{alice, "t" + std::to_string(i), "pin"});
   Do(core::PutRecord{alice, "drafts", "one", "hello"});
@@ -179,6 +186,69 @@ TEST_F(TailOrderTest, JoiningAClosedGroupDoesNotUndoARemoval) {
   Do(core::JoinGroup{team, bob});
   Reconcile();
   EXPECT_EQ(Members(), std::set{alice});
+}
+
+TEST_F(TailOrderTest, ARepeatedJoinDoesNotUndoABan) {
+  Do(core::RemoveMember{team, alice, bob});
+  Do(core::CloseGroup{team, alice, true});
+  FailOver();
+  Do(core::JoinGroup{team, bob});
+  Reconcile();
+  Say(1, team, "secret");
+  Rest();
+  EXPECT_EQ(Members(), std::set{alice});
+  EXPECT_EQ(TextsOf(bob), Texts());
+}
+
+TEST_F(TailOrderTest, ARemovedMemberInheritsNothing) {
+  Do(core::LeaveGroup{team, bob});
+  ShareSoFar();
+  Do(core::JoinGroup{team, bob});
+  Do(core::JoinGroup{team, dave});
+  Do(core::RemoveMember{team, alice, bob});
+  FailOver();
+  Do(core::DeleteUser{alice});
+  Rest();
+  Reconcile();
+  EXPECT_EQ(AccountOf(team).owner, dave);
+}
+
+TEST_F(TailOrderTest, AGroupThatTheTailFoundAbandonedStaysForItsNewMembers) {
+  Do(core::ClaimName{AccountKind::kGroup, "team", team});
+  Do(core::LeaveGroup{team, bob});
+  ShareSoFar();
+  Do(core::DeleteUser{alice});
+  world.RunFor(seconds(1));
+  FailOver();
+  Do(core::JoinGroup{team, dave});
+  Say(1, team, "welcome");
+  Reconcile();
+  EXPECT_EQ(AccountOf(team).owner, dave);
+  EXPECT_EQ(TextsOf(dave), Texts{"welcome"});
+  EXPECT_EQ(core::FindName(world.rows(1), world.shards(), AccountKind::kGroup, "team"), team);
+}
+
+TEST_F(TailOrderTest, ContactCommandsMayBeRetriedAtTheSuccessor) {
+  Do(core::AskContact{alice, dave, "hello"});
+  ShareSoFar();
+  Do(core::DeleteContact{dave, alice});
+  Do(core::AskContact{alice, bob, "hello"});
+  Do(core::AskContact{alice, dave, "please"});
+  Do(core::DeleteContact{bob, alice});
+  FailOver();
+  Do(core::AskContact{alice, dave, "please"});
+  Do(core::DeleteContact{bob, alice});
+  Reconcile();
+  EXPECT_EQ(SyncOf(dave).contacts.at(0).contact.relation(), core::Relation::kAsking);
+  EXPECT_EQ(SyncOf(bob).contacts.at(0).contact.relation(), core::Relation::kNone);
+}
+
+TEST_F(TailOrderTest, ARemovedInstallDoesNotReturnUnderItsOldNumber) {
+  Do(core::RegisterDevice{alice, 7, "phone"});
+  FailOver();
+  Do(core::RemoveDevice{alice, Do(core::RegisterDevice{alice, 7, "phone"}).device});
+  Reconcile();
+  EXPECT_TRUE(SyncOf(alice).account->devices.empty());
 }
 
 // The clock stands in for a region that still serves after it has been failed over.
@@ -231,11 +301,9 @@ TEST_F(TailOrderTest, AMemberFromTheTailInheritsADeletedOwnersGroup) {
 }
 
 TEST_F(TailOrderTest, DevicesAreRenamedAndRemoved) {
-  world.SetCut(0, 1, false);
   const core::DeviceNumber stolen = Do(core::RegisterDevice{alice, 7, "phone"}).device;
   Do(core::RegisterDevice{alice, 8, "laptop"});
-  Rest();
-  world.SetCut(0, 1, true);
+  ShareSoFar();
   Do(core::RemoveDevice{alice, stolen});
   Do(core::RegisterDevice{alice, 8, "work laptop"});
   FailOver();

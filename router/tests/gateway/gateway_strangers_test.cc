@@ -193,6 +193,21 @@ TEST_F(GatewayNewMemberTest, AnEditAndARecallStayBehindTheirHeldPost) {
   EXPECT_TRUE(std::holds_alternative<core::RecallMessage>(out_.commands[2].command));
 }
 
+TEST_F(GatewayNewMemberTest, AnEditWaitsForItsAuthorsRejoining) {
+  t_.world.Run(kHk, core::JoinGroup{club_, alice_});
+  t_.world.Settle();
+  t_.world.Run(kSh, core::Post(alice_, 1, club_, "hi"));
+  t_.world.Run(kHk, core::LeaveGroup{club_, alice_});
+  t_.world.Settle();
+  t_.world.Run(kHk, core::JoinGroup{club_, alice_});
+  const core::ChangeCommand edit = core::EditMessage{alice_, core::ClientMessageId(1), "hello"};
+  t_.gateway(kSh).Receive(t_.now, ClientPeer(5), EncodeRequest(2, edit), &out_);
+  ASSERT_TRUE(out_.commands.empty());
+  t_.world.Settle();
+  TellNews();
+  EXPECT_EQ(out_.commands.size(), 1u);
+}
+
 TEST_F(GatewayNewMemberTest, WhoHasNotJoinedIsRefusedWhateverOtherNewsComes) {
   Post();
   for (int i = 0; i < 10; ++i) {

@@ -74,8 +74,16 @@ void ChatModel::Apply(const Command& command, Outcome outcome, size_t region, bo
   Expect(outcome == Outcome::kUnknown || Permission().contains(1),
          "a forbidden command was acknowledged", {at});
   for (const auto& [cell, value] : EffectsOf(command)) {
-    steps_[at].may_only_confirm |=
-        AtHome(cell, at).contains(value) && Final(cell, at) != Values{value};
+    for (const auto& [written, other] : writes_[cell]) {
+      const Step& write = steps_[written];
+      if (!write.may_be_in_tail || at >= write.reconciled_at || other == value ||
+          !AtHome(cell, at).contains(value)) {
+        continue;
+      }
+      steps_[at].may_only_confirm = true;
+      steps_[at].is_optional |=
+          command.verb == Verb::kJoin && write.command.verb == Verb::kRemove;  // E11
+    }
     writes_[cell][at] = value;
   }
   if (command.verb == Verb::kJoin && steps_[at].may_only_confirm) {  // E11

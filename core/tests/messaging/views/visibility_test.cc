@@ -68,6 +68,23 @@ TEST_F(VisibilityTest, ARecalledMessageStaysListedAfterItsRecipientMoved) {
   EXPECT_EQ(History(alice, bob), Texts{""});
 }
 
+TEST_F(VisibilityTest, AnEditOfAnUndeliveredMessageIsReportedToo) {
+  DoSkewed(bob, BlockContact{bob, alice}, {});
+  Do(alice, Send(alice, 1, bob, "hello"));
+  Do(bob, BlockContact{bob, alice, false});
+  Do(alice, EditMessage{alice, ClientMessageId(1), "hello again"});
+  EXPECT_NE(UndeliveredOf(alice).at(1).revision, Stamp());
+}
+
+TEST_F(VisibilityTest, AnOutsiderCannotMakeAGroupForgetItsIdempotencyKeys) {
+  const AddMember add{team, carol, bob, ClientMessageId(1)};
+  Do(team, add);
+  Do(team, RemoveMember{team, carol, bob});
+  for (uint64_t key = 1; key < 200; ++key) Do(team, LeaveGroup{team, bob, ClientMessageId(key)});
+  Do(team, add);
+  EXPECT_FALSE(Visibility(&world.store(0), kShards).IsMember(team, bob));
+}
+
 TEST_F(VisibilityTest, AContactRequestToADeletedUserIsReported) {
   DoSkewed(bob, DeleteUser{bob}, {});
   Do(alice, AskContact{alice, bob, "hello"});
