@@ -566,6 +566,11 @@ class RandomTakeovers {
       devices_.Stop();
       devices_.Check();
       ASSERT_TRUE(world_.RunToRest(seconds(60)));
+    } else if (!comes_back_) {
+      // A dead region's replicas may serve part of its tail by themselves. The successor reads that
+      // only after a wait, during which the world seems to be at rest.
+      world_.RunFor(seconds(30));
+      ASSERT_TRUE(world_.RunToRest(seconds(60)));
     }
     for (const std::string& why : world_.stops()) {
       EXPECT_NE(why.find("declared dead"), std::string::npos) << why;

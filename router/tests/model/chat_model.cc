@@ -262,6 +262,10 @@ ChatModel::Values ChatModel::Delivery(Time at) const {
   if (IsGroup(sent.target)) {
     Values values = AtHome({Field::kMember, sent.target, sent.actor}, at);
     if (Final({Field::kExists, sent.actor}, at).contains(0)) values.insert(0);
+    const auto is_unknown_leave = [&](const Step& write) {
+      return write.command.verb == Verb::kLeave && at < write.settled_at;
+    };
+    values.merge(Before({Field::kMember, sent.target, sent.actor}, at, is_unknown_leave));  // E14
     return values;
   }
   const Cell block{Field::kBlocks, sent.target, sent.actor};
