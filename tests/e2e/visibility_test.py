@@ -98,7 +98,7 @@ def reads_during_cut(cluster):
         same(texts(hers.history(ann, ben)), ["direct"])
         same(hers.overview(ann)[0], (ben.name, 0, "direct"))
         same([hers.attempt(*read)[0] for read in reads.items()], [503, 503])
-        same(texts(hers("messages", user=ann, with_=busy, cursor=older)["messages"]), ["one"])
+        same(texts(hers("messages", user=ann, with_=busy, before=older)["messages"]), ["one"])
         same(hers("handles", owner=owned)["names"], [])
     finally:
         cluster.heal()

@@ -30,7 +30,7 @@ void DropEditNotice(Evaluator::Impl& shard, Uin owner, const Remembered& copy, U
 CommandResult Evaluate(Evaluator::Impl& shard, const DeleteUser& command);
 CommandResult Evaluate(Evaluator::Impl& shard, const DeleteGroup& command);
 // REQUIRES: the account is served here and is not deleted.
-// `is_abandoned` says that nobody asked for it: the account is a group whose last member was deleted.
+// `is_abandoned` says that nobody asked: the account is a group whose last member was deleted.
 void BeginDeletion(Evaluator::Impl& shard, Uin uin, bool is_abandoned = false);
 // Returns whether the group's deletion in a tail is void, because the tail found it abandoned and
 // it has gained members since.

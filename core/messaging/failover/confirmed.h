@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/messaging/model/chat_rows.h"
 #include "core/messaging/model/keys.h"
 #include "core/messaging/model/rows.h"
 
