@@ -16,7 +16,7 @@ class ChangeIndex {
     GroupMoment& last = last_[user];
     by_time_.erase({last.at_us, user});
     by_position_.erase({last.group_seq, user});
-    last = {};
+    last = {EndOfMs(history.awaited.since_ms), 0};
     for (const MemberChange& change : history.changes) {
       last.at_us = std::max(last.at_us, change.is_pending ? INT64_MAX : change.at_us);
       last.group_seq = std::max(last.group_seq, change.after_seq);

@@ -66,7 +66,7 @@ std::string MemberHistory::Encode() const {
   return core::Encode<wire::MemberHistory>([&](wire::MemberHistory::Builder out) {
     out.setVersion(kRowVersion);
     FillStamp(row, out.initRow());
-    if (has_pending()) {
+    if (awaited.failover != 0) {
       auto to = out.initAwaited();
       FillStamp(awaited.stamp, to.initStamp());
       to.setIsMember(awaited.is_member);
@@ -147,6 +147,13 @@ bool MemberHistory::MayHold(const GroupMoment& post) const {
       changes.size() == kChangesMax ||
       std::ranges::any_of(changes, [](const MemberChange& one) { return one.is_implied; });
   if (is_partial && changes.back().at_us > post.at_us) return true;
+  // A successor that did not know of the tail's leave may have delivered the post before it failed.
+  if (awaited.failover < TakeoverOfPlace(post.group_seq) &&
+      post.at_us <= EndOfMs(awaited.since_ms)) {
+    MemberHistory known_then = *this;
+    std::erase_if(known_then.changes, [](const MemberChange& one) { return one.is_late; });
+    if (known_then.IsMemberAt(post.at_us)) return true;
+  }
   return WasSent(post) || std::ranges::any_of(changes, [&](const MemberChange& change) {
            return change.is_late && change.is_member && change.at_us <= post.at_us &&
                   change.after_seq >= post.group_seq;

@@ -75,7 +75,7 @@ struct MemberHistory {
   Stamp row;                               // The stamp of the member row that this accounts for.
   std::vector<MemberChange> changes = {};  // By time.
 
-  // The tail's last member row. It is stored only while changes are pending.
+  // The tail's last member row, and when the first pass brought it.
   struct AwaitedRow {
     Stamp stamp;
     bool is_member = false;

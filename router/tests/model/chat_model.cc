@@ -230,8 +230,12 @@ ChatModel::Values ChatModel::Permission() const {
       return (both_exist && (IsGroup(c.target) ? owns || !exists(c.target) : Maybe())).values();
     case Verb::kSend:
       return (both_exist && may_write).values();
-    case Verb::kEdit:
-      return (both_exist && may_write && !is({Field::kText, c.object}, 0)).values();
+    case Verb::kEdit: {
+      // A recall is final, even if a successor accepted an edit while the recall was in a tail (E4).
+      Maybe is_recalled = is({Field::kText, c.object}, 0);
+      is_recalled.may_hold |= IsWrittenSince({Field::kText, c.object}, 0, 0);
+      return (both_exist && may_write && !is_recalled).values();
+    }
     case Verb::kRecall:
       return (exists(c.actor) && (!is({Field::kText, c.object}, 0) || either)).values();
     case Verb::kJoin:

@@ -170,6 +170,17 @@ TEST_F(OldMemberRowTest, ALatePostReachesAMemberWhoRejoined) {
   EXPECT_EQ(TextsOf(bob), Texts{"hello"});
 }
 
+TEST(MemberHistoryTest, AUserWhoLeftInOneTailMayHoldAPostOfTheNext) {
+  const uint64_t after_both = uint64_t{2} << 32;
+  MemberHistory history;
+  history.Add({StartOfMs(10), true});
+  history.Add({.at_us = StartOfMs(20), .after_seq = after_both, .is_late = true});
+  history.awaited = {{}, false, 1, 40};
+  history = MemberHistory::Of(Row{{}, true, history.Encode()}, {});
+  EXPECT_TRUE(history.MayHold({EndOfMs(30), after_both + 1}));
+  EXPECT_FALSE(history.MayHold({EndOfMs(50), after_both + 1}));
+}
+
 TEST(MemberHistoryTest, FollowsAMemberRowOfAnOlderVersion) {
   const Row joined{{{}, Version(1)}, false, EncodeMember(10)};
   const Row left{{{}, Version(2)}, true, EncodeNumber(20)};
