@@ -219,6 +219,12 @@ void RemoveDeletedMember(Evaluator::Impl& shard, Uin group, Uin user) {
     shard.RemoveFrom(group, user, MemberCause::kOwnLeave);
     ConfirmDeletion(shard, user);
   }
+  // The deletion has decided any conflict about this member.
+  for (uint32_t failover = 1; failover <= shard.view.takeovers().count(); ++failover) {
+    const std::string key =
+        ConflictKey(shard.shard(), group, MemberKey(shard.shard(), group, user), failover);
+    if (shard.view.FindLive(key)) shard.Delete(key, shard.NextStamp(key, group));
+  }
   if (shard.view.ResidenceOf(group).owner == user) {
     const std::vector<Uin> others = shard.view.MembersOf(group).Users();
     // After a failover, the failed region's tail may still bring members.

@@ -200,6 +200,17 @@ TEST_F(TailOrderTest, ARepeatedJoinDoesNotUndoABan) {
   EXPECT_EQ(TextsOf(bob), Texts());
 }
 
+TEST_F(TailOrderTest, DeletingAMemberEndsItsConflict) {
+  Do(core::LeaveGroup{team, bob});
+  FailOver();
+  Do(core::JoinGroup{team, bob});
+  Reconcile();
+  ASSERT_EQ(InConflict(), std::multiset{team});
+  Do(core::DeleteUser{bob});
+  Rest();
+  EXPECT_TRUE(InConflict().empty());
+}
+
 TEST_F(TailOrderTest, ARemovedMemberInheritsNothing) {
   Do(core::LeaveGroup{team, bob});
   ShareSoFar();
