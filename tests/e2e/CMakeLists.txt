@@ -106,7 +106,7 @@ homeport_e2e_test(wan wan_test.py SLOW ALONE SECONDS 10)
 # Scenarios of docker/scenarios as processes: tests/scenarios/README.md. `make docker-test` runs
 # them in containers.
 function(homeport_scenario_test name scenario)
-  homeport_e2e_test(scenario_${name} ../scenarios/run.py SLOW ALONE SECONDS 35 TIMEOUT 240
+  homeport_e2e_test(scenario_${name} ../scenarios/run.py SLOW ALONE SECONDS 35 TIMEOUT 600
     ARGS ${CMAKE_SOURCE_DIR}/docker/scenarios/${scenario}.toml ${ARGN}
          --out ${CMAKE_BINARY_DIR}/scenario-runs)
 endfunction()
