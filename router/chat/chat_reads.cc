@@ -71,7 +71,13 @@ Result<GroupsPage> ChatReads::Read(const GroupsRequest& request) const {
   }
   size_t countable = kMembersCountedMax;
   for (core::AccountInfo& group : groups) {
-    if (!visibility_.MaySeeTitle(request.user, group)) group.title.clear();
+    if (!visibility_.MaySeeTitle(request.user, group)) {
+      if (!visibility_.HasAllOf(group.uin)) {
+        return Status::Unavailable(
+            "a group has moved, and its members are not here yet; try again");
+      }
+      group.title.clear();
+    }
     page.groups.push_back(reads_.ViewOf(std::move(group), &countable));
   }
   return page;

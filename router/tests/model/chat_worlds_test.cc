@@ -287,6 +287,12 @@ TEST(ReferenceModelTest, AgreesWithSingleDaemons) {
   replicator::RunSeeds(50, [](uint64_t seed) { RunChatWorld(seed, /*has_nodes=*/false); });
 }
 
+// In these, a member lists a closed group while entries of its former home are missing.
+TEST(RareChatWorldTest, AMovedGroupIsNotListedWithoutItsTitle) {
+  for (const uint64_t seed : {12000387, 12003320, 12004976})
+    RunChatWorld(seed, /*has_nodes=*/false);
+}
+
 TEST(PlantedChatBugTest, IsFoundByTheModel) {
   for (const char* name : {"posts-to-current-members", "drops-silently", "members-not-first",
                            "tail-undoes-commands"}) {
