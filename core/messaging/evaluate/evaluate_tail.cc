@@ -317,7 +317,16 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
   facts.stamp = row.stamp;
   facts.last_change = HOMEPORT_PLANTED("tail-overwrites") ? Stamp() : LastChangeOf(row.key);
   facts.is_equal = StandsAlready(owner, row);
-  if (const auto taken = FindTaken(owner, row.key)) facts.note = taken->Of(news.takeover);
+  if (std::optional<Taken> taken = FindTaken(owner, row.key)) {
+    facts.note = taken->Of(news.takeover);
+    // A write in a later failover's tail counts as a change, even if the row had that value already.
+    taken->others.push_back(taken->last);
+    for (const TakenNote& note : taken->others) {
+      if (note.stamp.epoch.takeover >= news.takeover && note.takeover > news.takeover) {
+        facts.last_change = note.stamp;
+      }
+    }
+  }
   if (const auto listed = view.FindLive(ConflictKey(shard(), owner, row.key, news.takeover))) {
     facts.conflict = DecodeConflict(*listed).value_or(Conflict()).stamp;
   }

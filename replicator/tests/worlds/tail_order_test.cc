@@ -349,5 +349,30 @@ TEST_F(TailOrderTest, AMessageOutlivesItsSender) {
   EXPECT_EQ(TextsOf(bob), Texts{"farewell"});
 }
 
+TEST(TwoTailsTest, AnEarlierTailDoesNotOverwriteALaterOne) {
+  WorldOptions options;
+  options.regions = 3;
+  World world(options);
+  Failovers failovers(&world);
+  const Uin bob = world.MustCreate(0, AccountKind::kUser, "bob");
+  const Uin room = world.MustCreate(0, AccountKind::kGroup, "room");
+  world.Must(0, core::JoinGroup{room, bob});
+  for (const size_t region : {0, 1}) {
+    ASSERT_TRUE(world.RunToRest(seconds(60)));
+    for (size_t other = region + 1; other < 3; ++other) world.SetCut(region, other, true);
+    world.Must(region, region == 0 ? core::Command(core::LeaveGroup{room, bob})
+                                   : core::JoinGroup{room, bob});
+    world.Kill(region);
+    ASSERT_TRUE(failovers.Begin({region}, region + 1));
+    ASSERT_TRUE(world.RunUntil([&] { return world.takeovers() == region + 1; }, seconds(60)));
+  }
+  for (const size_t region : {1, 0}) {
+    world.SetCut(region, 2, false);
+    world.GiveOutTail(region);
+    ASSERT_TRUE(world.RunToRest(seconds(60)));
+  }
+  EXPECT_EQ(core::ListMembers(world.rows(2), world.shards(), room, {}, 9), std::vector{bob});
+}
+
 }  // namespace
 }  // namespace homeport::replicator

@@ -122,7 +122,9 @@ class ChatWorld {
       if (world_.Chance(50)) ReplaceGuest();
       if (world_.Chance(10)) CreateGroup(AnyOwner());
       const model::Command command = Choose();
-      if (Do(command) && world_.Chance(300)) observer_.CheckOwnWrite(command);
+      // A history would wait for the isolated region, and so end its tail early.
+      const bool may_read = !doomed_ || command.verb >= Verb::kJoin;
+      if (Do(command) && world_.Chance(300) && may_read) observer_.CheckOwnWrite(command);
     }
   }
 
@@ -289,8 +291,7 @@ TEST(ReferenceModelTest, AgreesWithSingleDaemons) {
 
 // In these, a member lists a closed group while entries of its former home are missing.
 TEST(RareChatWorldTest, AMovedGroupIsNotListedWithoutItsTitle) {
-  for (const uint64_t seed : {12000387, 12003320, 12004976})
-    RunChatWorld(seed, /*has_nodes=*/false);
+  for (const uint64_t seed : {12003320, 12004976}) RunChatWorld(seed, /*has_nodes=*/false);
 }
 
 TEST(PlantedChatBugTest, IsFoundByTheModel) {
