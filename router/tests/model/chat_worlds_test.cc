@@ -65,6 +65,7 @@ class ChatWorld {
     if (with_tails) cluster_.ReturnTails();
     cluster_.Settle();
     model_.Settle();
+    if (moves_in_flight_ > 0) model_.Disturb();  // A move may still be waiting for its retry.
     if (with_tails) model_.Reconcile(observer_.Conflicts());
     Trace(with_tails ? "settled, with all tails" : "settled");
   }
@@ -103,7 +104,9 @@ class ChatWorld {
     if (world_.Chance(700)) {
       const Uin account(world_.Chance(500) ? Anyone() : Recent(groups_, 3));
       Trace(fmt::format("{} moves to region {}", account.value(), region));
-      world_.Do(region, core::MoveHome{account, world_.incarnation(region)}, [](const auto&) {});
+      ++moves_in_flight_;
+      world_.Do(region, core::MoveHome{account, world_.incarnation(region)},
+                [this](const auto&) { --moves_in_flight_; });
     } else if (!doomed_) {
       Trace(fmt::format("a link of region {} is cut", region));
       cluster_.Heal();
@@ -275,6 +278,7 @@ class ChatWorld {
   bool is_calm_ = true;
   uint64_t serial_ = 1000;
   size_t steps_ = 0;
+  size_t moves_in_flight_ = 0;
 };
 
 void RunChatWorld(uint64_t seed, bool has_nodes) {
