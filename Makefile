@@ -59,7 +59,7 @@ test-programs: configure test-deps
 
 # clang-tidy gets the processor time that the tests leave, and has ended before the tests that count
 # real seconds begin. The other linters come first: `npm ci` replaces modules that tests load.
-test:  ## The fast tier, which CI runs; TESTS=REGEX runs only the tests that match
+test: deps  ## The fast tier, which CI runs; TESTS=REGEX runs only the tests that match
 ifeq ($(TESTS),)
 	@scripts/phases.py \
 	  --require packages "$(SUBMAKE) test-deps" \
@@ -76,7 +76,7 @@ endif
 
 ALL_TESTS := analyze test-release test-fuzz test-asan test-tsan models-test runbooks upgrade-test \
   deb-test deployment-test install-test helm-test docker-test
-test-all:  ## Everything: analyze, the four targets below, runbooks and every target named *-test
+test-all: deps  ## Everything: analyze, the four targets below, runbooks and every target named *-test
 	@scripts/phases.py $(foreach part,$(ALL_TESTS),--check $(part) "$(SUBMAKE) $(part) SCENARIOS=all")
 
 test-release: test-programs  ## The fast and the slow tests of the release build
