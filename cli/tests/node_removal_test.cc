@@ -14,6 +14,7 @@ class NodeRemovalTest : public testing::Test {
       replicator::NodeEntry& entry = record_.nodes.emplace_back();
       entry.number = replicator::NodeNumber(number);
       entry.copy = replicator::CopyId(number);
+      entry.zone = "z" + std::to_string(number);
       NodeReport& node = report_.nodes.emplace_back();
       node.number = number;
       node.is_caught_up = true;

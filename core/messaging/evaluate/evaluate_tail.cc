@@ -319,7 +319,7 @@ void Evaluator::Impl::LearnRow(Uin owner, const TailRow& row, const TailNews& ne
   facts.is_equal = StandsAlready(owner, row);
   if (std::optional<Taken> taken = FindTaken(owner, row.key)) {
     facts.note = taken->Of(news.takeover);
-    // A write in a later failover's tail counts as a change, even if the row had that value already.
+    // A write in a later failover's tail counts as a change, even if the row had its value.
     taken->others.push_back(taken->last);
     for (const TakenNote& note : taken->others) {
       if (note.stamp.epoch.takeover >= news.takeover && note.takeover > news.takeover) {

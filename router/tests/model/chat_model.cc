@@ -231,7 +231,7 @@ ChatModel::Values ChatModel::Permission() const {
     case Verb::kSend:
       return (both_exist && may_write).values();
     case Verb::kEdit: {
-      // A recall is final, even if a successor accepted an edit while the recall was in a tail (E4).
+      // A recall is final, even if a successor accepted an edit while it was in a tail (E4).
       Maybe is_recalled = is({Field::kText, c.object}, 0);
       is_recalled.may_hold |= IsWrittenSince({Field::kText, c.object}, 0, 0);
       return (both_exist && may_write && !is_recalled).values();
