@@ -61,6 +61,11 @@ function requestOf(operation: Operation, args: object): HttpRequest {
   return { method, target: query.length > 0 ? `${target}?${query.join("&")}` : target };
 }
 
+function isNode18(): boolean {
+  const { process } = globalThis as { process?: { version?: string } };
+  return process?.version?.startsWith("v18.") ?? false;
+}
+
 async function exchange(
   url: string,
   { method, target, body }: HttpRequest,
@@ -74,7 +79,14 @@ async function exchange(
   if (timeoutMs !== undefined) headers.set("Homeport-Timeout-Ms", String(timeoutMs));
   // `fetch` repeats a request once after status 421. With redirect "error", Node.js has not kept the
   // body for that, and reports a network failure instead of MOVED. Neither mode follows a redirect.
-  const response = await fetch(url + target, { method, headers, body, signal, redirect: "manual" });
+  const init: RequestInit = { method, headers, body, signal, redirect: "manual" };
+  if (body !== undefined && isNode18()) {
+    // Node.js 18 keeps the body in neither mode, but it does not repeat a streamed request.
+    const blob = new Blob([body]);
+    headers.set("Content-Length", String(blob.size));
+    Object.assign(init, { body: blob.stream(), duplex: "half" });
+  }
+  const response = await fetch(url + target, init);
   if (response.ok) return response.json();
   if (response.headers.get("Content-Type")?.startsWith("application/problem+json")) {
     throw fromProblem((await response.json()) as Schemas["Problem"]);
