@@ -29,13 +29,14 @@ CommandResult Evaluator::Impl::RunOnce(Uin owner, ClientMessageId once, uint32_t
   CommandResult result = run();
   if (!result.status.ok()) return result;
   if (known.size() >= kExecutedMax) {
-    // Any outsider can send a group commands that change nothing, so these get half of the room.
-    const auto unchanged =
-        static_cast<size_t>(std::ranges::count(known, false, &ExecutedCommand::changed));
-    const bool is_flooded =
-        unchanged >= kExecutedMax / 2 && view.ResidenceOf(owner).kind == AccountKind::kGroup;
-    known.erase(is_flooded ? std::ranges::find(known, false, &ExecutedCommand::changed)
-                           : known.begin());
+    // Any outsider can send a group commands that change nothing, so a group also keeps its last
+    // real changes when they are older than the last kExecutedMax commands.
+    const bool is_group = view.ResidenceOf(owner).kind == AccountKind::kGroup;
+    auto changes = static_cast<size_t>(std::ranges::count(known, true, &ExecutedCommand::changed));
+    for (auto old = known.begin(); static_cast<size_t>(known.end() - old) >= kExecutedMax;) {
+      const bool stays = is_group && old->changed && changes-- <= kExecutedMax / 2;
+      old = stays ? old + 1 : known.erase(old);
+    }
   }
   known.push_back({once, result.device, result.changed, fingerprint});
   const Version version = row.has_value() ? row->stamp.version + 1 : kFirst;

@@ -83,6 +83,9 @@ TEST_F(VisibilityTest, AnOutsiderCannotMakeAGroupForgetItsIdempotencyKeys) {
   for (uint64_t key = 1; key < 200; ++key) Do(team, LeaveGroup{team, bob, ClientMessageId(key)});
   Do(team, add);
   EXPECT_FALSE(Visibility(&world.store(0), kShards).IsMember(team, bob));
+  Do(team, JoinGroup{team, bob});
+  Do(team, LeaveGroup{team, bob, ClientMessageId(200 - 128)});  // The oldest key that is promised.
+  EXPECT_TRUE(Visibility(&world.store(0), kShards).IsMember(team, bob));
 }
 
 TEST_F(VisibilityTest, AContactRequestToADeletedUserIsReported) {
